@@ -87,6 +87,15 @@ func (d *disk) IsCopy(ctx context.Context, name string) (bool, error) {
 	return askDisk(ctx, d, func() (bool, error) { return d.folder.IsCopy(d.prefix + name) })
 }
 
+// MeasureRoom is that of folder.Folder, for package storewatch.
+func (d *disk) MeasureRoom(ctx context.Context) (free, all [2]uint64, err error) {
+	room, err := askDisk(ctx, d, func() (room [2][2]uint64, err error) {
+		room[0], room[1], err = d.folder.MeasureRoom()
+		return room, err
+	})
+	return room[0], room[1], err
+}
+
 // askDisk calls request, but returns when ctx ends even if the disk hangs.
 func askDisk[T any](ctx context.Context, d *disk, request func() (T, error)) (none T, err error) {
 	if ctx.Err() != nil {

@@ -49,8 +49,12 @@ func (c *siteStatusCommand) Run(a *app) error {
 func printSiteStatus(w io.Writer, s daemon.SiteStatus) {
 	fmt.Fprintf(w, "%s: %s\n", strings.ToUpper(s.State), s.Headline)
 	for i, p := range s.Problems {
-		if i == shownProblems {
-			fmt.Fprintf(w, "And %d more; --json prints all.\n", len(s.Problems)-i)
+		if p.Cause != "" {
+			fmt.Fprintf(w, "  Therefore [%s] %s\n", p.Code, p.What)
+			continue
+		}
+		if problem.CountCauses(s.Problems[:i]) == shownProblems {
+			fmt.Fprintf(w, "And %d more; --json prints all.\n", problem.CountCauses(s.Problems[i:]))
 			break
 		}
 		if p.Pod != "" {

@@ -6,6 +6,7 @@ package problem
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -93,6 +94,9 @@ func Merge(found []Problem) []Problem {
 		if p.Code != Other && (old.Code == Other || p.Severity.Rank() > old.Severity.Rank()) {
 			all[i], byKey[p.Key()] = p, i
 		}
+		if all[i].Reach = old.Reach.join(p.Reach); all[i].Reach != nil && all[i].Reach.Tenants > 1 {
+			all[i].Tenant = ""
+		}
 		if all[i].Since = earliest(old.Since, p.Since); old.Pod != p.Pod {
 			all[i].Pod = ""
 		}
@@ -148,7 +152,20 @@ func Clock(t, now time.Time) string {
 // Headline says in one sentence what happens to mail.
 func Headline(all []Problem, now time.Time) string {
 	if since := WaitingSince(all); !since.IsZero() {
+		if slices.ContainsFunc(all, func(p Problem) bool { return p.Severity == Waiting && p.Code == MailRefused }) {
+			return "Mail is bouncing, since " + Clock(since, now) + "."
+		}
 		return "Mail is waiting, since " + Clock(since, now) + "."
+	}
+	var out *Reach
+	for _, p := range all {
+		if p.Code == MailSilent && p.Subject == "" {
+			return "No mail has arrived since " + Clock(p.Since, now) + "."
+		}
+		out = out.join(p.Reach)
+	}
+	if out != nil {
+		return fmt.Sprintf("Mail arrives, except for %d of %d tenants.", out.Tenants, out.Of)
 	}
 	return "Mail is flowing."
 }

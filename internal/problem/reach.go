@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
+	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 )
 
@@ -19,12 +21,37 @@ type Reach struct {
 	Staff string `json:"staff,omitempty"`
 }
 
-// String returns "1 of 300 tenants", or "" if the site has no two. r may be nil.
-func (r *Reach) String() string {
-	if r == nil || r.Of < 2 {
+// mostListed is how many tenants a text names: 3.
+const mostListed = 3
+
+// describe returns the end of a text: " (shop, 1 of 300 tenants)". A site without several tenants needs none. r may be nil.
+func (r *Reach) describe() string {
+	if r == nil || r.Of < 2 || r.Tenants == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d of %d tenants", r.Tenants, r.Of)
+	parts := []string{fmt.Sprintf("%d of %d tenants", r.Tenants, r.Of)}
+	if len(r.Names) <= mostListed {
+		parts = append(slices.Clone(r.Names), parts...)
+	}
+	return " (" + strings.Join(parts, ", ") + ")"
+}
+
+// join returns the reach of a problem that two pods have. Each knows only of its own mail.
+func (r *Reach) join(other *Reach) *Reach {
+	switch {
+	case r == nil || other == nil:
+		return cmp.Or(r, other)
+	case len(r.Names) > 0 && len(other.Names) > 0:
+		both := *r
+		both.Names = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Names, other.Names))))
+		if both.Tenants = len(both.Names); r.Staff != other.Staff { // a reply may be about another's mail
+			both.Staff, _, _ = strings.Cut(r.Staff, ": ")
+		}
+		return &both
+	case other.Tenants > r.Tenants:
+		return other
+	}
+	return r
 }
 
 // NameRoute returns the name under which problems know a route. Each provisioned tenant has a copy of one route of the file.
@@ -41,10 +68,7 @@ func NameRoute(p *policy.Snapshot, rt *policy.Route) string {
 // ListRoutes returns the names of the routes that a tenant's mail takes, policy.OutgoingRoute among them.
 func ListRoutes(p *policy.Snapshot, tenant string) (names []string) {
 	for _, domain := range p.DomainsOf(tenant) {
-		if policy.IsPattern(domain) {
-			domain = "any" + domain
-		}
-		if rt := p.Route(domain); rt != nil && !slices.Contains(names, NameRoute(p, rt)) {
+		if rt := p.Route(dnsname.InPattern(domain)); rt != nil && !slices.Contains(names, NameRoute(p, rt)) {
 			names = append(names, NameRoute(p, rt))
 		}
 	}
@@ -54,8 +78,9 @@ func ListRoutes(p *policy.Snapshot, tenant string) (names []string) {
 	return names
 }
 
-func (r *Reach) has(p *policy.Snapshot, tenant string) bool {
-	if len(r.Routes) > 0 {
+// Has reports whether a tenant is among those of r.
+func (r *Reach) Has(p *policy.Snapshot, tenant string) bool {
+	if len(r.Routes) > 0 && r.Of > 0 {
 		return slices.ContainsFunc(ListRoutes(p, tenant), func(name string) bool { return slices.Contains(r.Routes, name) })
 	}
 	return len(r.Names) == 0 || slices.Contains(r.Names, tenant)
@@ -87,7 +112,7 @@ func OfTenant(all []Problem, p *policy.Snapshot, tenant string) (own []Problem) 
 	for _, one := range all {
 		told, isKnown := forStaff[one.Code]
 		switch {
-		case one.Reach != nil && one.Reach.has(p, tenant), one.Reach == nil && one.Severity == Waiting && cmp.Or(one.Tenant, tenant) == tenant:
+		case one.Reach != nil && one.Reach.Has(p, tenant), one.Reach == nil && one.Severity == Waiting && cmp.Or(one.Tenant, tenant) == tenant:
 			told = Problem{What: "Mail is waiting because of a fault in the mail filter", Remedy: remedyForStaff(one.Code), Severity: Waiting}
 			if one.Reach != nil {
 				told.What = cmp.Or(one.Reach.Staff, told.What)

@@ -2,6 +2,7 @@ package upstream
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
@@ -32,6 +33,7 @@ type health struct {
 	reply   wire.Reply // for clients, while the breaker keeps them away
 	down    bool       // the last log line said that it is not reachable
 	result  dialResult // why
+	refusal string     // the server's words, if it gave any
 	logged  time.Time  // when the last failure was logged
 
 	// In Unix nanoseconds; used without the lock.
@@ -179,6 +181,12 @@ func (s *health) opened(fault *dialError, shared bool, now time.Time) bool {
 		}
 	} else {
 		s.breaker.Abandon()
+	}
+	if fault.blame != blameNobody {
+		s.refusal = ""
+		if r, spoke := errors.AsType[*refusal](fault); spoke && r.what != ourCredentials {
+			s.refusal = fmt.Sprintf("%d %s %.*s", r.reply.Code, r.reply.Enhanced, reasonOctets, r.reply.Text)
+		}
 	}
 	if fault.blame == blameNobody || s.down && s.result == fault.result || now.Sub(s.logged) < newsPause {
 		return false

@@ -17,6 +17,8 @@ type ServerState struct {
 	Since time.Time
 	// Private is set if the fault is that an admin's server is at an address that is not public.
 	Private bool
+	// Refusal is the reply with which the server turns sessions away, if that is the fault; foreign text.
+	Refusal string
 }
 
 // States returns the servers that routes name, sorted by tenant, route and address.
@@ -60,7 +62,7 @@ func (p *Servers) StatesOf(routes []*policy.Route) []ServerState {
 func (pl *pool) state() ServerState {
 	s := ServerState{Route: pl.route.Name, Tenant: pl.route.Tenant, Address: pl.host.address, Connections: pl.host.sessions.Total}
 	if pl.health.down {
-		s.Since, s.Private = pl.health.logged, pl.health.result == dialPrivate
+		s.Since, s.Private, s.Refusal = pl.health.logged, pl.health.result == dialPrivate, pl.health.refusal
 	}
 	return s
 }

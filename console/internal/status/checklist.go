@@ -8,12 +8,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/problem"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
@@ -361,33 +359,4 @@ func (c *Pages) status(q *web.Call) (any, error) {
 		return &statusPage{Status: c.Site.Status(q.Context())}, nil
 	}
 	return c.showChecklist(q)
-}
-
-// A peerTable is one table of servers.
-type peerTable struct {
-	Name, Measure string
-	All           []web.Peer
-}
-
-func (v *view) Peers(name, measure string, all []web.Peer) peerTable {
-	return peerTable{name, measure, all}
-}
-
-// Headline says what happens to mail.
-func (v *view) Headline(s web.Status) string {
-	if !s.Flows() && problem.WaitingSince(web.ListProblems(s)).IsZero() {
-		return "Mail is not flowing."
-	}
-	return problem.Headline(web.ListProblems(s), v.Now)
-}
-
-// ToDo says how many problems there are.
-func (v *view) ToDo(p []web.Problem) string {
-	switch len(p) {
-	case 0:
-		return "There is nothing to do."
-	case 1:
-		return "1 problem needs attention."
-	}
-	return strconv.Itoa(len(p)) + " problems need attention."
 }

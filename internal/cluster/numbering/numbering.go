@@ -54,6 +54,7 @@ const (
 
 	StatusCall   = 56 // cmd/proxy: a pod's part of the status page
 	ProblemsCall = 57 // internal/problem/notice: problems, and what operators know of them
+	FlowCall     = 58 // internal/problem/flow: when mail was last delivered
 
 	CertificateCall = 60 // internal/cluster/acme: which certificate a pod wants, and whether it orders
 

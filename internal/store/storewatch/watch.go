@@ -1,8 +1,5 @@
 // Package storewatch lets the operator know how stores are doing. Every request of the program passes
 // through it, so no failure goes unseen, whatever the caller makes of the error.
-//
-//	watch.go  counts and logs failed requests, and knows whether a store fails now
-//	check.go  tries all four requests, for check-config and for a store that has failed
 package storewatch
 
 import (
@@ -53,6 +50,8 @@ type Store struct {
 	since  time.Time         // of the first failure; zero: none in last
 	logged time.Time         // of the latest warning
 	warned bool              // the log does not yet say that the store works again
+
+	shortage string // see Shortage
 }
 
 // Watch returns a store that passes all requests on to inner.
@@ -174,7 +173,7 @@ func (s *Store) Run(ctx context.Context) {
 				s.note(ctx, put, time.Time{}, &err) // each single request has worked
 			}
 		}
-		if !pace.Sleep(ctx, checkEvery) {
+		if s.measure(ctx); !pace.Sleep(ctx, checkEvery) {
 			return
 		}
 		_, err := s.Failure()

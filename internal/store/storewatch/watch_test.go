@@ -140,3 +140,34 @@ func TestCheckLeavesNothing(t *testing.T) {
 		t.Errorf("the store has %s", got)
 	}
 }
+
+type measured struct {
+	*storetest.Memory
+	free, all [2]uint64
+}
+
+func (m measured) MeasureRoom(context.Context) (free, all [2]uint64, err error) {
+	return m.free, m.all, nil
+}
+
+func TestShortageOfRoom(t *testing.T) {
+	const gib = 1 << 30
+	for want, m := range map[string]measured{
+		"10 of 20480 MiB are free":               {free: [2]uint64{10 << 20, 900}, all: [2]uint64{20 * gib, 1000}},
+		"it has room for 99 more files, of 1000": {free: [2]uint64{9 * gib, 99}, all: [2]uint64{20 * gib, 1000}},
+		"":                                       {free: [2]uint64{6 * gib, 0}, all: [2]uint64{2000 * gib, 0}},
+	} {
+		m.Memory = storetest.NewMemory("eu")
+		s := Watch(m, slog.New(slog.DiscardHandler))
+		if s.measure(t.Context()); s.Shortage() != want {
+			t.Errorf("got %q, want %q", s.Shortage(), want)
+		}
+	}
+	folder, err := store.Open(store.Config{Name: "here", URL: "file://" + t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if free, all, err := folder.(measurer).MeasureRoom(t.Context()); err != nil || free[0] == 0 || free[0] > all[0] {
+		t.Errorf("a folder has %v of %v: %v", free, all, err)
+	}
+}

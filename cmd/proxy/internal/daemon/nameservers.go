@@ -24,9 +24,13 @@ func openResolver(conf site.Config, log *slog.Logger) (*dns.Resolver, service) {
 	}
 }
 
+func hasWorkingResolver(servers []dns.ServerState) bool {
+	return slices.ContainsFunc(servers, func(s dns.ServerState) bool { return s.Since.IsZero() })
+}
+
 // nameServerProblems returns a problem for each name server that is down.
 func nameServerProblems(servers []dns.ServerState) (all []problem.Problem) {
-	others := slices.ContainsFunc(servers, func(s dns.ServerState) bool { return s.Since.IsZero() })
+	others := hasWorkingResolver(servers)
 	remedy := "Start it again, or correct dns.servers or /etc/resolv.conf. "
 	if others {
 		remedy += "The other resolvers are asked meanwhile."

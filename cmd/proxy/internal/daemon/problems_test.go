@@ -18,7 +18,6 @@ import (
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
-	"sluice/stream"
 )
 
 func (h *smartHost) mailer() *staffMailer {
@@ -67,25 +66,6 @@ func TestEngineWithOthers(t *testing.T) {
 	}{{"a", "b", 1, problem.Warning}, {"a", "b", 2, problem.Waiting}, {"a", "r", 1, problem.Waiting}, {"r", "a", 1, problem.Waiting}, {"r", "r", 1, problem.Warning}} {
 		if got, _ := judgeEngine(config.Antivirus{Engines: engines, Quorum: c.quorum}, &policy.Level{}, c.down, map[string]bool{c.works: true}); got != c.want {
 			t.Errorf("%+v: %s", c, got)
-		}
-	}
-}
-
-func TestDeferralsWithoutAFailedCheck(t *testing.T) {
-	var w scanWatch
-	now, failed := time.Now(), stream.Record{Code: 451, Rule: "mine.failed"}
-	for i, step := range []struct {
-		stream.Record
-		problems int
-	}{
-		{failed, 0}, {failed, 0}, {stream.Record{Code: 451, Rule: "greylist.new"}, 0}, {failed, 1},
-		{stream.Record{Code: 250, Stage: "end", Direction: policy.OwnMail}, 1}, {stream.Record{Code: 250, Stage: "end"}, 0},
-	} {
-		var r report
-		step.Time = now.Add(time.Duration(i) * time.Minute)
-		w.note(&step.Record)
-		if w.reportDeferrals(&r, step.Time); len(r.Problems) != step.problems {
-			t.Errorf("step %d: %v", i, r.Problems)
 		}
 	}
 }

@@ -18,13 +18,14 @@ type recorder struct {
 	stats    *mailcount.Recorder
 	outcomes *maillog.Tracker
 	scans    *scanWatch
+	flow     *mailFlow
 	backdate func() time.Time // nil, except in the demo
 }
 
 // openRecords opens the log of transactions.
-func openRecords(conf site.Config, lines *maillog.Ring, pod *pod, stats *mailcount.Recorder, outcomes *maillog.Tracker, scans *scanWatch) (*recorder, service) {
+func openRecords(conf site.Config, lines *maillog.Ring, pod *pod, stats *mailcount.Recorder, outcomes *maillog.Tracker, scans *scanWatch, flow *mailFlow) (*recorder, service) {
 	key := conf.KeyOfPseudonyms(pod.Peer)
-	c := &recorder{log: maillog.New(lines, conf.Log, key[:]), stats: stats, outcomes: outcomes, scans: scans}
+	c := &recorder{log: maillog.New(lines, conf.Log, key[:]), stats: stats, outcomes: outcomes, scans: scans, flow: flow}
 	return c, service{apply: func(next *site.State) { c.log.SetPrivacy(next.Config.Privacy) }}
 }
 
@@ -38,6 +39,7 @@ func (c *recorder) record(r *stream.Record) {
 	if r.ID != "" {
 		c.traffic.add(r.Time)
 		c.scans.note(r)
+		c.flow.note(r)
 		c.stats.Record(r)
 		c.outcomes.Record(r)
 	}

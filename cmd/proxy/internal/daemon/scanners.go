@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -13,68 +12,30 @@ import (
 	"sluice/console"
 	"sluice/filter"
 	"sluice/filter/antivirus"
-	"sluice/internal/filter/catalog"
 	"sluice/internal/problem"
 	"sluice/policy"
 	"sluice/stream"
 )
 
-const (
-	// engineWait is how long an antivirus engine may take for its status: 1 s, since another pod may wait for it.
-	engineWait = time.Second
-	// Mail counts as held up after 3 failed scans in a row over a minute, and until a scan works or none is tried for 30 minutes.
-	leastFailures, leastFailing, failureShown = 3, time.Minute, 30 * time.Minute
-)
+// engineWait is how long an antivirus engine may take for its status: 1 s, since another pod may wait for it.
+const engineWait = time.Second
 
 // A scanWatch knows whether scanners fail, and what that does to mail.
 type scanWatch struct {
 	site *site.Site
 	// areSound is true from a check that all engines pass until a scan fails. Meanwhile the timer does not ask them.
 	areSound atomic.Bool
-	failures atomic.Int64 // messages in a row that were deferred because a scanner or a module failed
-
-	mu          sync.Mutex // guards the rest
-	first, last time.Time  // of these
-	rule        string
 }
 
 func watchScanners(here *site.Site) (*scanWatch, service) {
 	w := &scanWatch{site: here}
-	return w, service{
-		apply: func(*site.State) { w.areSound.Store(false) },
-		report: func(ctx context.Context, r *report) {
-			w.reportEngines(ctx, r)
-			w.reportDeferrals(r, time.Now())
-		},
-	}
+	return w, service{apply: func(*site.State) { w.areSound.Store(false) }, report: w.reportEngines}
 }
 
 // note learns from the end of a transaction.
 func (w *scanWatch) note(r *stream.Record) {
 	if slices.ContainsFunc(r.Engines, func(v filter.EngineVote) bool { return v.Result == antivirus.Failed.String() }) {
 		w.areSound.Store(false)
-	}
-	switch {
-	case r.Code/100 == 4 && (r.Rule == antivirus.RuleQuorum || catalog.Find(r.Rule).Has(catalog.Failure)):
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		if w.failures.Add(1) == 1 || r.Time.Sub(w.last) > failureShown {
-			w.first = r.Time
-		}
-		w.last, w.rule = r.Time, r.Rule
-	case r.Code/100 == 2 && r.Stage == "end" && r.Direction != policy.OwnMail && w.failures.Load() > 0:
-		w.failures.Store(0)
-	}
-}
-
-// reportDeferrals covers what no check shows, such as an engine that answers but cannot scan.
-func (w *scanWatch) reportDeferrals(r *report, now time.Time) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.failures.Load() >= leastFailures && w.last.Sub(w.first) >= leastFailing && now.Sub(w.last) < failureShown {
-		r.add(problem.Problem{Code: problem.MailDeferred, Since: w.first},
-			`Senders get 451 and try again, so no mail is lost yet. "sluice trace" shows the messages, and the scanner's own log says why.`,
-			"Messages cannot be scanned, and are deferred by the rule %s", w.rule)
 	}
 }
 
@@ -97,9 +58,6 @@ func (w *scanWatch) reportEngines(ctx context.Context, r *report) {
 		if !e.Works {
 			peer.State = "No answer"
 			severity, effect := judgeEngine(state.Config.Antivirus, top, e.Engine, works)
-			if severity == problem.Waiting { // one outage is one problem
-				w.failures.Store(0)
-			}
 			r.add(problem.Problem{Code: problem.EngineDown, Subject: e.Engine + " " + e.Address, Severity: severity},
 				effect+" Start it again.", "The antivirus engine %s does not work: %s", e.Engine, e.Problem)
 		}

@@ -58,7 +58,8 @@ func (p *Proxy) openServices(conf site.Config) error {
 	mail, outcomes, history := openHistory(conf, here, pod, stores, archive, log)
 	counter, messages, counts := openCounting(stores, pod, log)
 	scans, scanners := watchScanners(here)
-	recorder, records := openRecords(conf, p.lines, pod, messages, outcomes, scans)
+	flow := newMailFlow(here, resolver)
+	recorder, records := openRecords(conf, p.lines, pod, messages, outcomes, scans, flow)
 	if p.options.Backdate {
 		recorder.backdate = stores.clock.Earliest
 	}
@@ -116,7 +117,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"DNS lists", watchTestEntries(here, phase)},
 		{"cluster", clustering}, // services below it can still reach the other pods while they stop
 		{"log", records},
-		{"sessions", openSessions(server, here, shelving, log)},
+		{"sessions", openSessions(server, here, log)},
 		{"stores", storing},
 		{"acme", certificates.openACME(conf, stores, pod, phase)},
 		{"certificates", renewing},
@@ -146,6 +147,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"learning", learning},
 		{"evictions", watchEvictions(pod, phase)},
 		{"memory", watchMemory(pod, campaigns)},
+		{"flow", flow.open(server, shelving, pod)}, // it explains failing mail by the problems above
 		{"notices", openNotices(mailer, p.status, pod, stores.keys, phase)},
 		{"summaries", openSummaries(mailer, p.status, pod, keeper, phase)},
 	}

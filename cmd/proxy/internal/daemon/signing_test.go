@@ -33,7 +33,7 @@ func startSmartHost(t *testing.T, relay string) *smartHost {
 }
 
 // startHostWith starts a program whose configuration is made of the addresses of a name server and a mail server.
-func startHostWith(t *testing.T, configuration func(dns, remote string) string) *smartHost {
+func startHostWith(t *testing.T, configuration func(dns, remote string) string, edits ...func(*Proxy)) *smartHost {
 	t.Helper()
 	h := &smartHost{t: t, dns: smtptest.StartDNS(t), remote: &smtptest.Server{Extensions: []string{"PIPELINING", "8BITMIME"}}}
 	if err := h.remote.Start(); err != nil {
@@ -46,6 +46,9 @@ func startHostWith(t *testing.T, configuration func(dns, remote string) string) 
 	var err error
 	if h.Proxy, err = New(t.Context(), mustLoad(t, src), Options{Source: src, Log: log}); err != nil {
 		t.Fatal(err)
+	}
+	for _, edit := range edits {
+		edit(h.Proxy)
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

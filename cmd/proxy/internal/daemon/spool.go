@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"slices"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/problem"
+	"sluice/internal/problem/flow"
 	"sluice/internal/vault/spool"
 	"sluice/policy"
 	"sluice/stream"
@@ -33,9 +35,8 @@ func (s *shelving) openSpool(here *site.Site, pod *pod, stores *storage, server 
 		},
 	})
 	return service{
-		run:      s.spool.Run,
-		problems: func() []problem.Problem { return spoolProblems(s.spool.Status()) },
-		gauges:   func(w io.Writer) { writeSpoolGauges(w, s.spool.Status()) },
+		run:    s.spool.Run,
+		gauges: func(w io.Writer) { writeSpoolGauges(w, s.spool.Status()) },
 	}
 }
 
@@ -45,23 +46,41 @@ func (s *shelving) maySpool(to wire.Path) bool {
 	return rt != nil && rt.Spool != nil
 }
 
-// isSpooling reports whether the mail of a route is spooled now.
-func (s *shelving) isSpooling(route string) bool {
-	return s != nil && s.spool != nil &&
-		slices.ContainsFunc(s.spool.Status().Down, func(o spool.Outage) bool { return o.Spooling && o.Route == route })
+// spoolStatus returns the state of the spool, or none if there is no vault.
+func (s *shelving) spoolStatus() spool.Status {
+	if s == nil || s.spool == nil {
+		return spool.Status{}
+	}
+	return s.spool.Status()
 }
 
-// spoolProblems returns the lines about waiting mail for the status page.
-func spoolProblems(s spool.Status) (all []problem.Problem) {
+// spoolProblems returns the lines about waiting mail for the status page, and the routes whose mail is spooled. Routes
+// with the same server are one problem.
+func spoolProblems(s spool.Status, routes *flow.Routes) (all []problem.Problem, isSpooled map[string]bool) {
+	isSpooled = map[string]bool{}
+	byServer, since := map[string][]string{}, map[string]time.Time{}
 	for _, o := range s.Down {
-		if o.Spooling {
-			all = append(all, problem.Problem{
-				Code: problem.Spooling, Subject: o.Route, Since: o.Since,
-				What: "No server of the route " + o.Route + " answers, so its mail is spooled",
-				Remedy: "This began at " + formatMinute(o.Since) + ". Mail for known recipients is stored here, and other mail waits with its senders. " +
-					"Start a server again: nothing else is needed.",
-			})
+		if rt, name := routes.Find(o.Route); o.Spooling && rt != nil {
+			server := flow.NameServer(rt)
+			if !isSpooled[name] {
+				isSpooled[name], byServer[server] = true, append(byServer[server], name)
+			}
+			if first, had := since[server]; !had || o.Since.Before(first) {
+				since[server] = o.Since
+			}
 		}
+	}
+	for _, server := range slices.Sorted(maps.Keys(byServer)) {
+		subject := server
+		if len(byServer[server]) == 1 {
+			subject = byServer[server][0]
+		}
+		all = append(all, routes.HoldUp(problem.Problem{
+			Code: problem.Spooling, Subject: subject, Since: since[server],
+			What: "No server of the " + nameRoutes(byServer[server]) + " answers, so its mail is spooled",
+			Remedy: "This began at " + formatMinute(since[server]) + ". Mail for known recipients is stored here, and other mail waits with its senders. " +
+				"Start a server again: nothing else is needed.",
+		}, byServer[server], serverDownForStaff))
 	}
 	if s.Waiting > s.Withheld && len(all) > 0 { // one outage is one problem
 		all[0].Remedy += fmt.Sprintf(" Messages that wait here: %d, the oldest since %s.", s.Waiting, formatMinute(s.Oldest))
@@ -85,7 +104,7 @@ func spoolProblems(s spool.Status) (all []problem.Problem) {
 			What: "Waiting mail cannot be listed, so none is delivered", Remedy: "No mail is lost. Most stores must answer.",
 		})
 	}
-	return all
+	return all, isSpooled
 }
 
 func writeSpoolGauges(w io.Writer, s spool.Status) {

@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/problem/flow"
 	"sluice/internal/vault/spool"
+	"sluice/policy"
 )
 
 func TestSpoolGauges(t *testing.T) {
@@ -22,15 +24,23 @@ func TestSpoolGauges(t *testing.T) {
 
 func TestSpoolProblems(t *testing.T) {
 	at := time.Date(2026, 12, 25, 12, 0, 0, 0, time.UTC)
+	servers := []policy.Server{{Address: "mx.test:25"}}
+	settings, err := policy.New(policy.Settings{Routes: []policy.Route{
+		{Name: "a", Domains: []string{"a.test"}, Servers: servers}, {Name: "b", Domains: []string{"b.test"}, Servers: servers},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
 	for want, status := range map[string]spool.Status{
-		"": {Down: []spool.Outage{{Route: "a", Since: at}}},
+		"of the routes a, b answers": {Down: []spool.Outage{{Route: "a", Since: at, Spooling: true}, {Route: "b", Since: at, Spooling: true}}},
+		"":                           {Down: []spool.Outage{{Route: "a", Since: at}}},
 		"is spooled. This began at 25 December 12:00 UTC":  {Down: []spool.Outage{{Route: "a", Since: at, Spooling: true}}},
 		"7 in all, the oldest since 25 December 12:00 UTC": {Waiting: 7, Oldest: at},
 		"another tenant. 2 in all":                         {Stranded: 2},
 		"else is needed. Messages that wait here: 7":       {Waiting: 7, Oldest: at, Down: []spool.Outage{{Route: "a", Since: at, Spooling: true}}},
 		"cannot be listed":                                 {Err: errors.New("no answer")},
 	} {
-		if got := spoolProblems(status); len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0].What+". "+got[0].Remedy, want) {
+		if got, _ := spoolProblems(status, flow.New(nil).Routes(settings)); len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0].What+". "+got[0].Remedy, want) {
 			t.Errorf("%+v, want %q", got, want)
 		}
 	}

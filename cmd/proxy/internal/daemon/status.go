@@ -180,7 +180,7 @@ func (s *statusPage) gatherStatus(ctx context.Context) console.Status {
 		}
 		add(m, &r)
 	}
-	for _, p := range problem.Merge(found) {
+	for _, p := range problem.Present(problem.Merge(found), time.Now().In(s.site.Zone(""))) {
 		all.Problems = append(all.Problems, console.Problem(p))
 	}
 	return all

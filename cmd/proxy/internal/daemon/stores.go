@@ -104,6 +104,10 @@ func (st *storeStatus) reportStores(r *report) {
 				Remedy: storewatch.Remedy(err),
 			})
 		}
+		if shortage := st.watched[i].Shortage(); shortage != "" && err == nil {
+			r.say(problem.StoreFilling, c.Name, "Make room, or keep less. Once it is full, nothing can be stored, and a mail server on the same disk defers all mail.",
+				"The disk of the store %s is nearly full: %s", c.Name, shortage)
+		}
 		peer := console.Peer{Name: c.Name, Detail: string(c.URL), State: "In use", OK: err == nil && works[c.Name]}
 		if c.Bucket != "" {
 			peer.Detail += ", " + c.Bucket

@@ -10,6 +10,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/console"
 	"sluice/dns"
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/vault"
 	"sluice/policy"
@@ -76,7 +77,7 @@ func (s *Site) TestNew(ctx context.Context, domain, address string, inside bool)
 		return errors.New("the configuration file lacks provision.route")
 	}
 	if domain == "" {
-		domain = domainIn("*")
+		domain = dnsname.InPattern("*")
 	}
 	return s.testOn(ctx, template, template, domain, address, inside)
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"sluice/dns"
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/problem"
 	"sluice/internal/tenant/routing"
 	"sluice/policy"
@@ -55,7 +56,7 @@ func (s *Site) testOn(ctx context.Context, route, file *policy.Route, domain, ad
 		return err
 	}
 	to := policy.Mailbox{Local: "postmaster", Domain: domain}
-	if strings.HasPrefix(domain, anyLabel) {
+	if strings.HasPrefix(domain, dnsname.AnyLabel) {
 		to = policy.Mailbox{Local: "postmaster"} // every server takes that (RFC 5321 section 4.5.1)
 	}
 	if r := s.Parts.Server.Ask(ctx, &one, to); r.Class() != 2 {
@@ -94,20 +95,6 @@ func (s *Site) FindTLSFault(ctx context.Context, route *policy.Route, address st
 // maxCause is the longest text of FindTLSFault, which may quote the server: 200 bytes.
 const maxCause = 200
 
-// anyLabel begins a made-up domain that stands for all domains of a pattern.
-const anyLabel = "any-domain-at-all."
-
-// domainIn returns a domain that matches an entry of a route's domains.
-func domainIn(pattern string) string {
-	switch {
-	case pattern == "*":
-		return anyLabel + "invalid"
-	case policy.IsPattern(pattern):
-		return anyLabel + pattern[1:]
-	}
-	return pattern
-}
-
 // routedDomains returns domains of an owner that have a route. For a tenant's patterns it returns
 // made-up ones, after the others.
 func (s *Site) routedDomains(state *State, owner string) []string {
@@ -124,7 +111,7 @@ func (s *Site) routedDomains(state *State, owner string) []string {
 				if !policy.IsPattern(pattern) {
 					continue
 				}
-				domain := domainIn(pattern)
+				domain := dnsname.InPattern(pattern)
 				if tenant, ok := s.TenantOf(domain); ok && tenant == name {
 					domains = append(domains, domain)
 				}
@@ -171,7 +158,7 @@ func serversNotInFile(state *State) []problem.Problem {
 		if len(rt.Domains) == 0 || rt.Template != "" { // the file has no servers for provisioned domains
 			continue
 		}
-		file := state.filePolicy().Route(domainIn(rt.Domains[0]))
+		file := state.filePolicy().Route(dnsname.InPattern(rt.Domains[0]))
 		if now := serverAddresses(rt); !slices.Equal(now, serverAddresses(file)) {
 			changed = append(changed, rt.Name+" ("+strings.Join(now, ", ")+")")
 		}

@@ -1,0 +1,119 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"sluice/cmd/proxy/internal/process"
+	"sluice/cmd/proxy/internal/site"
+	"sluice/console"
+	"sluice/dns"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/problem"
+	"sluice/internal/problem/flow"
+	"sluice/stream"
+)
+
+// A mailFlow tells whether mail reaches the recipients' servers.
+type mailFlow struct {
+	site  *site.Site
+	watch *flow.Watch
+}
+
+func newMailFlow(here *site.Site, resolver *dns.Resolver) *mailFlow {
+	return &mailFlow{here, flow.New(func() bool { return hasWorkingResolver(resolver.Servers()) })}
+}
+
+// note learns from the end of a transaction.
+func (f *mailFlow) note(r *stream.Record) { f.watch.Record(r, f.site.Policy()) }
+
+func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod) service {
+	pod.Handle(numbering.FlowCall, func(_ context.Context, question []byte) []byte { return f.watch.Answer(question) })
+	return service{
+		run: func(ctx context.Context) {
+			call := func(question []byte) iter.Seq[[]byte] {
+				return func(yield func([]byte) bool) {
+					for _, answer := range pod.Call(ctx, numbering.FlowCall, question) {
+						if !yield(answer) {
+							return
+						}
+					}
+				}
+			}
+			process.Every(ctx, flow.Interval, func() { f.watch.Tend(time.Now(), call) })
+		},
+		report: func(ctx context.Context, r *report) {
+			routes := f.watch.Routes(f.site.Policy())
+			waiting, isSpooled := spoolProblems(shelving.spoolStatus(), routes)
+			r.Problems = append(r.Problems, waiting...)
+			ctx, cancel := context.WithTimeout(ctx, r.waitFor(causeWait))
+			defer cancel()
+			isCut := maps.Clone(isSpooled)
+			for _, s := range routes.ListServers(server.Servers()) {
+				f.reportServer(ctx, r, s, routes, isSpooled)
+				for _, name := range s.Cut {
+					isCut[name] = true
+				}
+			}
+			r.Problems = f.watch.Complete(r.Problems, isCut, routes, time.Now().UTC())
+		},
+	}
+}
+
+// causeWait is how long a report asks servers that are down for the cause: 500 ms in all. One whose TLS is wrong answers at once.
+const causeWait = 500 * time.Millisecond
+
+const serverDownForStaff = "Your mail is waiting: its server cannot be reached"
+
+// reportServer adds one of the recipients' servers, and what is wrong with it, to a pod's report.
+func (f *mailFlow) reportServer(ctx context.Context, r *report, s flow.Server, routes *flow.Routes, isSpooled map[string]bool) {
+	peer := console.Peer{Name: s.Address, Detail: nameRoutes(s.Routes), State: "Answers", OK: s.Since.IsZero()}
+	if s.Connections > 0 {
+		peer.Value = strconv.Itoa(s.Connections)
+	}
+	defer func() { r.Servers = append(r.Servers, peer) }()
+	if peer.OK {
+		return
+	}
+	down := problem.Problem{Code: problem.ServerDown, Subject: s.Address, Since: s.Since, Tenant: routes.FindTenant(s.Routes)}
+	if len(s.Routes) == 1 {
+		down.Subject = s.Routes[0] + " " + s.Address
+	}
+	effect := "No mail is lost: it goes to the other servers of the " + peer.Detail + ". "
+	if len(s.Cut) > 0 {
+		down, effect = routes.HoldUp(down, s.Cut, serverDownForStaff), "No mail is lost: for the "+nameRoutes(s.Cut)+", senders get 451 and try again. "
+	}
+	if s.Private {
+		peer.State = "Private address"
+		r.add(down, effect+"If the server is right, name it in the route in the configuration file. If not, choose another under Settings.",
+			"%s gets no mail: an admin chose it for the %s, and its address is a private one", s.Address, peer.Detail)
+	} else if cause := f.site.FindTLSFault(ctx, f.site.Policy().RouteNamed(s.Route), s.Address); cause != "" {
+		peer.State = "No secure connection"
+		r.add(down, effect+"Correct the server's TLS, or choose a less strict tls for the "+peer.Detail+`: "may" needs no STARTTLS. `+
+			`"sluice check-config --connect" names the setting.`, "%s answers, but gets no mail: %s", s.Address, cause)
+	} else if s.Refusal != "" {
+		peer.State = "Refuses sessions"
+		r.add(down, effect+"The server's own log says more.", `%s refuses every session: it says "%s"`, s.Address, flow.QuoteReply(s.Refusal))
+	} else if peer.State = "No answer"; slices.ContainsFunc(s.Routes, func(name string) bool { return !isSpooled[name] }) { // else the spool's line says it
+		r.add(down, effect+"Start the server again, or remove it from the route.", "%s has not answered since %s", s.Address, problem.Clock(s.Since, time.Now().UTC()))
+	}
+}
+
+// nameRoutes returns "route a", "routes a, b", or the first three of more.
+func nameRoutes(names []string) string {
+	const most = 3
+	names = slices.Sorted(slices.Values(names))
+	switch {
+	case len(names) == 1:
+		return "route " + names[0]
+	case len(names) > most:
+		return fmt.Sprintf("routes %s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return "routes " + strings.Join(names, ", ")
+}

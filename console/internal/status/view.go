@@ -1,0 +1,71 @@
+package status
+
+import (
+	"slices"
+	"strconv"
+
+	"sluice/console/internal/web"
+	"sluice/internal/problem"
+)
+
+const (
+	// shownPeers is how many rows a table of servers has: 8. A provider's customers may have thousands.
+	shownPeers = 8
+	// shownProblems is how many problems stand open on the page: 6.
+	shownProblems = 6
+)
+
+// A peerTable is one table of servers, those that fail first.
+type peerTable struct {
+	Name, Measure string
+	All           []web.Peer
+	More, Failing int // of those that are left out
+}
+
+func (v *view) Peers(name, measure string, all []web.Peer) peerTable {
+	failing := slices.DeleteFunc(slices.Clone(all), func(p web.Peer) bool { return p.OK })
+	sorted := append(failing, slices.DeleteFunc(slices.Clone(all), func(p web.Peer) bool { return !p.OK })...)
+	return peerTable{name, measure, sorted[:min(len(all), shownPeers)], max(len(all)-shownPeers, 0), max(len(failing)-shownPeers, 0)}
+}
+
+// A cause is a problem with its consequences.
+type cause struct {
+	web.Problem
+	When         string // it began, or ""
+	Consequences []web.Problem
+}
+
+// Causes returns the problems that stand open, and those that are folded away.
+func (v *view) Causes(all []web.Problem) (page struct{ Shown, More []cause }) {
+	var causes []cause
+	for _, p := range all {
+		if last := len(causes) - 1; p.Cause != "" && last >= 0 {
+			causes[last].Consequences = append(causes[last].Consequences, p)
+		} else if causes = append(causes, cause{Problem: p}); !p.Since.IsZero() && p.Severity != problem.Advice {
+			causes[last+1].When = v.When(p.Since)
+		}
+	}
+	n := min(len(causes), shownProblems)
+	page.Shown, page.More = causes[:n], causes[n:]
+	return page
+}
+
+// Headline says what happens to mail.
+func (v *view) Headline(s web.Status) string {
+	if !s.Flows() && problem.WaitingSince(web.ListProblems(s)).IsZero() {
+		return "Mail is not flowing."
+	}
+	return problem.Headline(web.ListProblems(s), v.Now)
+}
+
+// ToDo says how many problems there are.
+func (v *view) ToDo(s web.Status) string {
+	n := problem.CountCauses(web.ListProblems(s))
+	switch n {
+	case 0:
+		return "There is nothing to do."
+	case 1:
+		return "1 problem needs attention."
+	}
+	return strconv.Itoa(n) + " problems need attention."
+}

@@ -1,0 +1,217 @@
+package flow
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/internal/problem"
+	"sluice/policy"
+)
+
+// mostProblems is how many servers in trouble, and how many silent routes, a pod names: 100.
+const mostProblems = 100
+
+// Complete returns the problems of a pod's parts, with those of its mail. Mail that fails because a part is known to be
+// down is no second problem, but it can make the first one worse. isCut has the routes that can reach no server.
+func (w *Watch) Complete(parts []problem.Problem, isCut map[string]bool, routes *Routes, now time.Time) []problem.Problem {
+	found, silent := w.findTroubles(slices.ContainsFunc(parts, stopsScans), isCut, routes, now)
+	all := slices.Clone(parts)
+	for _, outgoing := range []bool{false, true} {
+		all = routes.describeDirection(all, found, place{Outgoing: outgoing})
+	}
+	return append(all, routes.describeSilence(silent, now)...)
+}
+
+func stopsScans(p problem.Problem) bool {
+	return p.Code == problem.EngineDown && p.Severity == problem.Waiting
+}
+
+// A finding is the trouble of a place.
+type finding struct {
+	trouble
+	isExplained bool
+	// isAlone is set if nothing has been delivered to its server since it began.
+	isAlone bool
+}
+
+// findTroubles returns the places in which most mail fails, and since when others are silent.
+func (w *Watch) findTroubles(areScansStopped bool, isCut map[string]bool, routes *Routes, now time.Time) (found map[place]finding, silent map[place]time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	found, silent = map[place]finding{}, map[place]time.Time{}
+	for at, h := range w.troubled {
+		t, ok := h.findTrouble(now)
+		if !ok || at.Route == "" {
+			continue
+		}
+		_, route := routes.Find(at.Route)
+		isExplained := t.failure.isOwn && areScansStopped || !t.failure.isOwn && !at.Outgoing && isCut[route]
+		if h.isExplained && !isExplained || !routes.has(at) { // it is repaired, even if no message has shown that yet
+			for _, wider := range [...]place{at, at.server(), at.site()} {
+				w.places[wider].spans = nil
+			}
+		} else {
+			found[at] = finding{t, isExplained, w.places[at.server()].delivered.Before(t.since)}
+		}
+		h.isExplained = isExplained
+	}
+	for _, at := range slices.Collect(maps.Keys(found)) {
+		for _, wider := range [...]place{at.server(), at.site()} {
+			if _, isKnown := found[wider]; !isKnown {
+				t, _ := w.places[wider].findTrouble(now)
+				found[wider] = finding{trouble: t}
+			}
+		}
+	}
+	for _, at := range w.silent {
+		if h := w.places[at]; h.isSilent(now) && (at == at.site() || at.Route != "" && routes.has(at)) {
+			silent[at] = h.delivered
+		}
+	}
+	return found, silent
+}
+
+// has reports whether a place is still one of the settings in force.
+func (r *Routes) has(at place) bool {
+	if at.Tenant != "" && !r.policy.HasTenant(at.Tenant) {
+		return false
+	}
+	if at.Outgoing {
+		return slices.ContainsFunc(r.policy.RelayRoutes(), func(rt *policy.Route) bool { return NameServer(rt) == at.Server })
+	}
+	rt, _ := r.Find(at.Route)
+	return rt != nil && NameServer(rt) == at.Server
+}
+
+// describeDirection adds to all a problem for each server whose mail fails, and one for Sluice's own faults.
+func (r *Routes) describeDirection(all []problem.Problem, found map[place]finding, site place) []problem.Problem {
+	byCause := map[place][]place{}
+	var open []place
+	for _, at := range slices.SortedFunc(maps.Keys(found), comparePlaces) {
+		if f := found[at]; at.Route != "" && at.Outgoing == site.Outgoing && !f.isExplained {
+			cause := at.server()
+			if f.failure.isOwn {
+				cause = site
+			}
+			byCause[cause], open = append(byCause[cause], at), append(open, at)
+		}
+	}
+	var told []int // the problems of this direction
+	for i, p := range all {
+		if !site.Outgoing && (p.Reach != nil || stopsScans(p)) {
+			told = append(told, i)
+		}
+	}
+	for _, cause := range slices.SortedFunc(maps.Keys(byCause), comparePlaces) {
+		places, whole := byCause[cause], found[cause]
+		isGeneral := whole.isProven && whole.failure.isOwn == (cause == site)
+		if !isGeneral {
+			if places = slices.DeleteFunc(places, func(at place) bool { return !found[at].isProven }); len(places) == 0 {
+				continue
+			}
+		}
+		if !isGeneral || len(places) == 1 && found[places[0]].isProven {
+			whole = found[places[0]]
+		}
+		if len(told) < mostProblems {
+			p := describeTrouble(cause, whole.trouble)
+			r.setReach(&p, places, isGeneral && len(places) > 1 && !slices.ContainsFunc(places, func(at place) bool { return !found[at].isAlone }))
+			told, all = append(told, len(all)), append(all, rate(p, cause != site && (!isGeneral || p.Reach.Tenants == 1)))
+		}
+	}
+	// The problems may be small, and still be most of the mail. One customer with half of it is not enough.
+	switch whole := found[site]; {
+	case !whole.isProven, slices.ContainsFunc(told, func(i int) bool { return all[i].Severity == problem.Waiting }):
+	case len(told) > 0 && 5*whole.failed <= 6*whole.delivered+5:
+	case len(told) == 1:
+		all[told[0]].Severity = problem.Waiting
+	default:
+		p := describeTrouble(site, whole.trouble)
+		for at, f := range found {
+			if f.isExplained && at.Outgoing == site.Outgoing {
+				open = append(open, at)
+			}
+		}
+		r.setReach(&p, open, false)
+		all = append(all, rate(p, false))
+	}
+	return all
+}
+
+// setReach sets the tenants of some places. With isWhole, it sets all who have the same routes.
+func (r *Routes) setReach(p *problem.Problem, places []place, isWhole bool) {
+	var tenants, routes []string
+	for _, at := range places {
+		_, route := r.Find(at.Route)
+		tenants, routes = append(tenants, at.Tenant), append(routes, route)
+	}
+	slices.Sort(tenants)
+	slices.Sort(routes)
+	staff := p.Reach.Staff
+	if tenants = slices.Compact(tenants); len(tenants) > mostNames || tenants[0] == "" || isWhole && len(tenants) > 1 {
+		p.Reach = r.findReach(slices.Compact(routes))
+	} else {
+		p.Reach = &problem.Reach{Tenants: len(tenants), Of: r.policy.CountTenants(), Names: tenants}
+	}
+	if p.Reach.Staff = staff; len(tenants) > 1 && !isWhole { // the reply may be about another's mail
+		p.Reach.Staff, _, _ = strings.Cut(staff, ": ")
+	}
+}
+
+// describeTrouble words the trouble of a server, or of a whole direction.
+func describeTrouble(at place, t trouble) problem.Problem {
+	p := problem.Problem{
+		Code: problem.MailDeferred, Subject: at.Server, Since: t.since,
+		Remedy: "Senders try again, so no mail is lost yet. The server's own log says more. This ends when mail is delivered again.",
+	}
+	verb := "deferred"
+	if t.failure.isFinal {
+		p.Code, verb = problem.MailRefused, "rejected"
+		p.Remedy = `Senders get it back as undeliverable. The server's own log says more. If you cannot repair the server at once, stop it: then mail waits.`
+	}
+	mail, staff := "Mail for several servers", "Your mail"
+	if at.Server != "" {
+		mail = "Mail for " + at.Server
+	}
+	if at.Outgoing {
+		p.Subject, mail, staff = policy.OutgoingRoute+" "+at.Server, "Outgoing mail", "Your outgoing mail"
+		p.Remedy = `"sluice trace" shows the messages, and what their servers said. This ends when mail leaves again.`
+	}
+	if t.failure.isOwn {
+		p.What = "Messages cannot be scanned or stored, and are deferred by " + t.failure.reply
+		p.Remedy = `Senders get 451 and try again, so no mail is lost yet. "sluice trace" shows the messages, and the scanner's own log says why.`
+		p.Reach = new(problem.Reach)
+		return p
+	}
+	p.What = fmt.Sprintf(`%s is %s: %d of the last %d messages have failed, most with "%s"`, mail, verb, t.failed, t.failed+t.delivered, t.failure.reply)
+	p.Reach = &problem.Reach{Staff: fmt.Sprintf(`%s is %s: most messages get "%s"`, staff, verb, t.failure.reply)}
+	return p
+}
+
+// describeSilence returns a problem for each direction that is silent as a whole, or else for each of its silent routes.
+func (r *Routes) describeSilence(silent map[place]time.Time, now time.Time) (all []problem.Problem) {
+	for _, at := range slices.SortedFunc(maps.Keys(silent), comparePlaces) {
+		if _, isWhole := silent[at.site()]; isWhole && at.Route != "" || len(all) == mostProblems {
+			continue
+		}
+		p := problem.Problem{Code: problem.MailSilent, Since: silent[at], Tenant: at.Tenant}
+		what, whose := "No mail has been delivered", cmp.Or(at.Tenant, at.Route)
+		p.Remedy = `Before, every hour had some. See whether the MX records point here and port 25 is open, and whether "sluice trace" shows refusals.`
+		if at.Outgoing {
+			what, whose, p.Tenant = "No outgoing mail has left", at.Tenant, ""
+			p.Subject, p.Remedy = policy.OutgoingRoute+" "+at.Tenant, "Before, every hour had some. Look at the queue of the server that sends it."
+		} else if at.Route != "" {
+			p.Subject = at.Route + " " + at.Tenant
+		}
+		if whose != "" {
+			what += " for " + whose
+		}
+		p.What = what + " since " + problem.Clock(p.Since, now)
+		all = append(all, p)
+	}
+	return all
+}
