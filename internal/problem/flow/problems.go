@@ -187,7 +187,11 @@ func describeTrouble(at place, t trouble) problem.Problem {
 		p.Reach = new(problem.Reach)
 		return p
 	}
-	p.What = fmt.Sprintf(`%s is %s: %d of the last %d messages have failed, most with "%s"`, mail, verb, t.failed, t.failed+t.delivered, t.failure.reply)
+	counted := "messages"
+	if t.failure.isOfOne { // each counts once
+		counted = "recipients"
+	}
+	p.What = fmt.Sprintf(`%s is %s: %d of the last %d %s have failed, most with "%s"`, mail, verb, t.failed, t.failed+t.delivered, counted, t.failure.reply)
 	p.Reach = &problem.Reach{Staff: fmt.Sprintf(`%s is %s: most messages get "%s"`, staff, verb, t.failure.reply)}
 	return p
 }

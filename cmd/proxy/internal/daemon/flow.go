@@ -50,12 +50,13 @@ func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod) service
 		},
 		report: func(ctx context.Context, r *report) {
 			routes := f.watch.Routes(f.site.Policy())
-			waiting, isSpooled := spoolProblems(shelving.spoolStatus(), routes)
+			servers := routes.ListServers(server.Servers())
+			waiting, isSpooled := spoolProblems(shelving.spoolStatus(), routes, servers)
 			r.Problems = append(r.Problems, waiting...)
 			ctx, cancel := context.WithTimeout(ctx, r.waitFor(causeWait))
 			defer cancel()
 			isCut := maps.Clone(isSpooled)
-			for _, s := range routes.ListServers(server.Servers()) {
+			for _, s := range servers {
 				f.reportServer(ctx, r, s, routes, isSpooled)
 				for _, name := range s.Cut {
 					isCut[name] = true
@@ -100,7 +101,7 @@ func (f *mailFlow) reportServer(ctx context.Context, r *report, s flow.Server, r
 	} else if s.Refusal != "" {
 		peer.State = "Refuses sessions"
 		r.add(down, effect+"The server's own log says more.", `%s refuses every session: it says "%s"`, s.Address, flow.QuoteReply(s.Refusal))
-	} else if peer.State = "No answer"; slices.ContainsFunc(s.Routes, func(name string) bool { return !isSpooled[name] }) { // else the spool's line says it
+	} else if peer.State = "No answer"; !slices.ContainsFunc(s.Routes, func(name string) bool { return isSpooled[name] }) { // else the spool's line says it
 		r.add(down, effect+"Start the server again, or remove it from the route.", "%s has not answered since %s", s.Address, problem.Clock(s.Since, time.Now().UTC()))
 	}
 }

@@ -56,7 +56,7 @@ func (s *shelving) spoolStatus() spool.Status {
 
 // spoolProblems returns the lines about waiting mail for the status page, and the routes whose mail is spooled. Routes
 // with the same server are one problem.
-func spoolProblems(s spool.Status, routes *flow.Routes) (all []problem.Problem, isSpooled map[string]bool) {
+func spoolProblems(s spool.Status, routes *flow.Routes, servers []flow.Server) (all []problem.Problem, isSpooled map[string]bool) {
 	isSpooled = map[string]bool{}
 	byServer, since := map[string][]string{}, map[string]time.Time{}
 	for _, o := range s.Down {
@@ -71,7 +71,12 @@ func spoolProblems(s spool.Status, routes *flow.Routes) (all []problem.Problem, 
 		}
 	}
 	for _, server := range slices.Sorted(maps.Keys(byServer)) {
-		subject := server
+		subject, cut := server, byServer[server]
+		for _, other := range servers { // its routes without a spool wait for the same reason
+			if slices.ContainsFunc(other.Routes, func(name string) bool { return slices.Contains(byServer[server], name) }) {
+				cut = slices.Compact(slices.Sorted(slices.Values(slices.Concat(cut, other.Cut))))
+			}
+		}
 		if len(byServer[server]) == 1 {
 			subject = byServer[server][0]
 		}
@@ -80,7 +85,7 @@ func spoolProblems(s spool.Status, routes *flow.Routes) (all []problem.Problem, 
 			What: "No server of the " + nameRoutes(byServer[server]) + " answers, so its mail is spooled",
 			Remedy: "This began at " + formatMinute(since[server]) + ". Mail for known recipients is stored here, and other mail waits with its senders. " +
 				"Start a server again: nothing else is needed.",
-		}, byServer[server], serverDownForStaff))
+		}, cut, serverDownForStaff))
 	}
 	if s.Waiting > s.Withheld && len(all) > 0 { // one outage is one problem
 		all[0].Remedy += fmt.Sprintf(" Messages that wait here: %d, the oldest since %s.", s.Waiting, formatMinute(s.Oldest))

@@ -40,7 +40,7 @@ func TestSpoolProblems(t *testing.T) {
 		"else is needed. Messages that wait here: 7":       {Waiting: 7, Oldest: at, Down: []spool.Outage{{Route: "a", Since: at, Spooling: true}}},
 		"cannot be listed":                                 {Err: errors.New("no answer")},
 	} {
-		if got, _ := spoolProblems(status, flow.New(nil).Routes(settings)); len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0].What+". "+got[0].Remedy, want) {
+		if got, _ := spoolProblems(status, flow.New(nil).Routes(settings), nil); len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0].What+". "+got[0].Remedy, want) {
 			t.Errorf("%+v, want %q", got, want)
 		}
 	}
