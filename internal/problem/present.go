@@ -13,6 +13,7 @@ var consequences = map[Code][]Code{
 	ResolverDown: {ResolverDown, DNSListOff, DNSListEmpty, LinkListFailing, FeedOld, ACMEFailing, LLMFailing, SignOnFailing, DirectoryFailing},
 	RedisFailing: {RedisFailing, PodMissing, StateUnread, StateUnsaved},
 	StoreFailing: {StateUnread, StateUnsaved, VaultRefusing, VaultUncopied, VaultMaintenance, SpoolUnread, DigestsFailing},
+	ModuleDown:   {},
 	ServerDown:   {DigestsFailing, SpoolWaiting},
 	Spooling:     {DigestsFailing},
 	MailDeferred: {DigestsFailing, SpoolWaiting},
@@ -23,6 +24,9 @@ var consequences = map[Code][]Code{
 const lead = 5 * time.Minute
 
 func (p Problem) follows(cause Problem) bool {
+	if p.Cause != "" { // who found it knows why
+		return p.Cause == cause.Key()
+	}
 	return cause.Severity.Rank() >= Critical.Rank() && slices.Contains(consequences[cause.Code], p.Code) &&
 		p.Severity.Rank() <= cause.Severity.Rank() && p.Since.After(cause.Since.Add(-lead))
 }
@@ -33,13 +37,14 @@ func Present(all []Problem, now time.Time) []Problem {
 	var groups [][]Problem // a cause, and its consequences
 	for _, isCause := range []bool{true, false} {
 		for _, p := range all {
-			if _, has := consequences[p.Code]; has != isCause {
+			if _, has := consequences[p.Code]; (has && p.Cause == "") != isCause {
 				continue
 			}
 			if i := slices.IndexFunc(groups, func(g []Problem) bool { return p.follows(g[0]) }); i >= 0 {
 				p.Cause = groups[i][0].Key()
 				groups[i] = append(groups[i], p)
 			} else {
+				p.Cause = ""
 				groups = append(groups, []Problem{p})
 			}
 		}

@@ -58,11 +58,14 @@ func (v *view) Headline(s web.Status) string {
 	return problem.Headline(web.ListProblems(s), v.Now)
 }
 
-// ToDo says how many problems there are.
+// ToDo says how many problems there are. Advice is none.
 func (v *view) ToDo(s web.Status) string {
-	n := problem.CountCauses(web.ListProblems(s))
+	n := problem.CountCauses(slices.DeleteFunc(web.ListProblems(s), func(p problem.Problem) bool { return p.Severity == problem.Advice }))
 	switch n {
 	case 0:
+		if len(s.Problems) > 0 {
+			return "There is only advice."
+		}
 		return "There is nothing to do."
 	case 1:
 		return "1 problem needs attention."

@@ -291,6 +291,10 @@ func TestOutgoingMail(t *testing.T) {
 	s.hasDNS = false
 	s.repeat(30, 3*time.Second, func(int) { s.send(0, noLookup, to("dead.test")); s.send(0, delivered) })
 	s.want("waiting mail_deferred Outgoing mail is deferred")
+	resolver := []problem.Problem{{Code: problem.ResolverDown, Severity: problem.Critical}}
+	if got := problem.Present(problem.Merge(s.Complete(resolver, nil, s.Routes(s.policy), s.now)), s.now); len(got) != 2 || got[1].Cause != resolver[0].Key() {
+		t.Errorf("a dead resolver is %+v", got)
+	}
 
 	s = newSite(t, 1, 0)
 	s.repeat(10, 10*time.Second, func(i int) { s.send(0, "550 5.7.1 Your network is blocked", to(fmt.Sprint(i, ".test"))) })

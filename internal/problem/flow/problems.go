@@ -119,6 +119,7 @@ func (r *Routes) describeDirection(all []problem.Problem, found map[place]findin
 		}
 		if len(told) < mostProblems {
 			p := describeTrouble(cause, whole.trouble)
+			p.Cause = findCause(all, whole.failure)
 			r.setReach(&p, places, isGeneral && len(places) > 1 && !slices.ContainsFunc(places, func(at place) bool { return !found[at].isAlone }))
 			told, all = append(told, len(all)), append(all, rate(p, cause != site && (!isGeneral || p.Reach.Tenants == 1)))
 		}
@@ -140,6 +141,23 @@ func (r *Routes) describeDirection(all []problem.Problem, found map[place]findin
 		all = append(all, rate(p, false))
 	}
 	return all
+}
+
+// findCause returns the key of the problem that has brought a failure about, or "".
+func findCause(all []problem.Problem, f failure) string {
+	var code problem.Code
+	switch {
+	case strings.HasPrefix(f.reply, "451 4.4.3"): // the DNS
+		code = problem.ResolverDown
+	case f.reply == "smtp.not_stored":
+		code = problem.StoreFailing
+	case f.isOwn:
+		code = problem.ModuleDown
+	}
+	if i := slices.IndexFunc(all, func(p problem.Problem) bool { return p.Code == code }); i >= 0 {
+		return all[i].Key()
+	}
+	return ""
 }
 
 // setReach sets the tenants of some places. With isWhole, it sets all who have the same routes.

@@ -63,6 +63,7 @@ func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod) service
 				}
 			}
 			r.Problems = f.watch.Complete(r.Problems, isCut, routes, time.Now().UTC())
+			markFailingServers(r)
 		},
 	}
 }
@@ -103,6 +104,16 @@ func (f *mailFlow) reportServer(ctx context.Context, r *report, s flow.Server, r
 		r.add(down, effect+"The server's own log says more.", `%s refuses every session: it says "%s"`, s.Address, flow.QuoteReply(s.Refusal))
 	} else if peer.State = "No answer"; !slices.ContainsFunc(s.Routes, func(name string) bool { return isSpooled[name] }) { // else the spool's line says it
 		r.add(down, effect+"Start the server again, or remove it from the route.", "%s has not answered since %s", s.Address, problem.Clock(s.Since, time.Now().UTC()))
+	}
+}
+
+// markFailingServers keeps the table from saying only "Answers" of a server that takes no mail.
+func markFailingServers(r *report) {
+	states := map[problem.Code]string{problem.MailDeferred: "Answers, but defers mail", problem.MailRefused: "Answers, but rejects mail"}
+	for _, p := range r.Problems {
+		if i := slices.IndexFunc(r.Servers, func(s console.Peer) bool { return s.OK && s.Name == p.Subject }); i >= 0 && states[p.Code] != "" {
+			r.Servers[i].State = states[p.Code]
+		}
 	}
 }
 
