@@ -43,6 +43,24 @@ func (l List) Size() int {
 	return l.size()
 }
 
+// Count returns the number of mailboxes that all pages have together.
+func (l List) Count() (n int) {
+	l.Index.mu.RLock()
+	defer l.Index.mu.RUnlock()
+	l.each("", func(address string) bool {
+		if l.isMailbox(address, l.Index.entry(l.Tenant, address)) {
+			n++
+		}
+		return true
+	})
+	return n
+}
+
+// isMailbox reports whether an address with its entry is a mailbox of the tenant, and no further address of one.
+func (l List) isMailbox(address string, e Entry) bool {
+	return (e.of == "" || !l.owns(e.of)) && l.owns(address)
+}
+
 // Has reports whether an address is in the list.
 func (l List) Has(address string) bool {
 	l.Index.mu.RLock()
@@ -64,7 +82,7 @@ func (l List) Page(from, search string, limit int) (page []Mailbox, next string)
 	defer x.mu.RUnlock()
 	l.each(from, func(address string) bool {
 		e := x.entry(l.Tenant, address)
-		if e.of != "" && l.owns(e.of) || !matches(address) && e.role != search && e.group != search && !slices.ContainsFunc(x.further[address], matches) || !l.owns(address) {
+		if !matches(address) && e.role != search && e.group != search && !slices.ContainsFunc(x.further[address], matches) || !l.isMailbox(address, e) {
 			return true
 		}
 		if len(page) == limit {

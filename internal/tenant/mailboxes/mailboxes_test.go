@@ -211,8 +211,11 @@ func TestPage(t *testing.T) {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}
+	if l.Count() != 5 {
+		t.Errorf("%d mailboxes", l.Count())
+	}
 	l.Owns = func(domain string) bool { return domain == "school.test" }
-	if l.show() != "ann a.smith,bea,it admin,y,zoe" {
+	if l.show() != "ann a.smith,bea,it admin,y,zoe" || l.Count() != 5 {
 		t.Errorf("without a domain: %s", l.show())
 	}
 	if l.Tenant = "heir"; l.show() != "" || l.Index.Role("heir", "it@school.test") != "" {

@@ -155,7 +155,7 @@ func (p *pass) isDue(e *vault.Entry, plan *plan) bool {
 
 // run makes the pass. It begins no delivery after ctx has ended, and gives up those under way when work ends.
 func (p *pass) run(ctx, work context.Context) {
-	found, before := &survey{policy: p.Setup().Policy}, p.done.Load()
+	found, before := &survey{policy: p.Setup().Policy, byTenant: map[string]int{}}, p.done.Load()
 	var box, served string
 	var a addressee
 	var known bool
@@ -170,6 +170,7 @@ func (p *pass) run(ctx, work context.Context) {
 		var plan plan
 		if known {
 			plan = p.planFor(&e, a)
+			found.countFor(a, &plan)
 		}
 		if found.count(&e, &plan); p.Withholds(e.Time) {
 			found.withheld++

@@ -61,7 +61,7 @@ func TestServerDownForADay(t *testing.T) {
 			}
 			last[d.to] = d.subject
 		}
-		if s := p.Status(); s.Waiting != 0 || !s.Oldest.IsZero() || s.Down != nil {
+		if s := p.Status(); s.Waiting+p.CountWaiting("school") != 0 || !s.Oldest.IsZero() || s.Down != nil {
 			w.Errorf("%+v", s)
 		}
 	})
@@ -335,6 +335,18 @@ func TestMailFollowsItsTenantAndNotItsAddress(t *testing.T) {
 		w.wait(3*day + time.Hour)
 		if e := w.list(vault.Held)["leaver's"]; e.Card.Rule != RuleExpired || !e.Expires.IsZero() || e.Card.Stamp == nil || e.Card.Stamp.Mailbox != 0 {
 			w.Errorf("%+v", e)
+		}
+	})
+}
+
+func TestWaitingMailIsCountedForItsTenant(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.put("one", nil, "ann", "bea")
+		w.put("renamed", func(c *vault.Card) { c.Tenant, c.Stamp = "college", &tenure.Stamp{Mailbox: 1} }, "cleo")
+		w.ledger = secondHolder{}
+		p := w.start()
+		if w.wait(time.Minute); p.CountWaiting("school") != 3 || p.CountWaiting("college") != 0 {
+			w.Errorf("%v", p.shelf.Load().byTenant)
 		}
 	})
 }

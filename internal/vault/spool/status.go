@@ -29,6 +29,7 @@ var (
 type survey struct {
 	waiting, stranded int
 	withheld          int
+	byTenant          map[string]int // those of waiting whose addressee is known
 	oldest            time.Time
 	due               time.Time        // from when there may be something to do, if no server returns; zero: never
 	policy            *policy.Snapshot // by which that was found
@@ -44,6 +45,14 @@ func (s *survey) count(e *vault.Entry, p *plan) {
 		s.stranded++
 	}
 	s.waiting, s.oldest, s.due = s.waiting+1, earlier(s.oldest, e.Time), earlier(s.due, due)
+}
+
+// countFor adds an entry to those of the tenant who gets it, which may have been renamed since it came.
+func (s *survey) countFor(a addressee, p *plan) {
+	if p.route != nil {
+		a.tenant = s.policy.TenantOf(a.to.Domain())
+	}
+	s.byTenant[a.tenant]++
 }
 
 // earlier returns the earlier of two times that are not zero.
@@ -107,4 +116,10 @@ func (s *Spool) Status() Status {
 	}
 	slices.SortFunc(status.Down, func(a, b Outage) int { return cmp.Compare(a.Route, b.Route) })
 	return status
+}
+
+// CountWaiting returns a tenant's part of Status.Waiting, as of the last pass.
+func (s *Spool) CountWaiting(tenant string) int {
+	last := s.shelf.Load()
+	return max(0, min(last.byTenant[tenant], last.waiting-int(s.done.Load())))
 }
