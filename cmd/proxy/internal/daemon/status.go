@@ -1,12 +1,14 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"sluice/cluster"
@@ -85,6 +87,8 @@ type statusPage struct {
 
 	mu   sync.Mutex        // guards last
 	last []problem.Problem // never changed, only replaced
+
+	kept atomic.Pointer[report] // the last that was collected
 }
 
 func newStatusPage(fill func(context.Context, *report), here *site.Site, pod *pod, learner *learning.Learner) *statusPage {
@@ -113,6 +117,7 @@ func (s *statusPage) collect(ctx context.Context, r report) report {
 	defer s.mu.Unlock()
 	problem.Date(r.Problems, s.last, time.Now())
 	s.last = r.Problems
+	s.kept.Store(&r)
 	return r
 }
 
@@ -124,9 +129,20 @@ func (s *statusPage) writeGauges(w io.Writer) {
 	}
 }
 
+// lastReport is the body of a statusCall for the report that a pod has, so that it tests nothing. Pods up to 0.5.0 ignore it.
+const lastReport = "last"
+
+// reportFor returns the report that the body of a statusCall asks for.
+func (s *statusPage) reportFor(ctx context.Context, body []byte) report {
+	if string(body) != lastReport {
+		return s.report(ctx)
+	}
+	return *cmp.Or(s.kept.Load(), new(report))
+}
+
 // answerStatus returns the report of this pod to another.
-func (s *statusPage) answerStatus(ctx context.Context, _ []byte) []byte {
-	b, err := json.Marshal(s.report(ctx))
+func (s *statusPage) answerStatus(ctx context.Context, body []byte) []byte {
+	b, err := json.Marshal(s.reportFor(ctx, body))
 	if err != nil {
 		return nil // the other pod reports that there is no answer
 	}
@@ -134,7 +150,9 @@ func (s *statusPage) answerStatus(ctx context.Context, _ []byte) []byte {
 }
 
 // gatherStatus returns the reports of all pods as one.
-func (s *statusPage) gatherStatus(ctx context.Context) console.Status {
+func (s *statusPage) gatherStatus(ctx context.Context) console.Status { return s.gather(ctx, nil) }
+
+func (s *statusPage) gather(ctx context.Context, body []byte) console.Status {
 	members := s.pod.Members()
 	all := console.Status{Problems: []console.Problem{}, Pods: []console.Pod{}, Servers: []console.Peer{}, Engines: []console.Peer{}, Stores: []console.Peer{}}
 	all.Restart, all.Layers = describeLoss(s.site.Config()), describeLayers(s.site.Config(), s.learner)
@@ -167,9 +185,9 @@ func (s *statusPage) gatherStatus(ctx context.Context) console.Status {
 		}
 		all.Servers, all.Engines, all.Stores = merge(all.Servers, r.Servers), merge(all.Engines, r.Engines), merge(all.Stores, r.Stores)
 	}
-	own := s.report(ctx)
+	own := s.reportFor(ctx, body)
 	add(members[0], &own)
-	for m, answer := range s.pod.Call(ctx, statusCall, nil) {
+	for m, answer := range s.pod.Call(ctx, statusCall, body) {
 		if m.Name == cluster.Unknown {
 			continue // no pod: the fault of Redis is among the problems
 		}
