@@ -8,11 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/problem"
 	"sluice/internal/stats"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/mxwatch"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/ruleset"
@@ -64,6 +66,7 @@ func adaptSite(site Site, plain plainSite) backend.Site[Tenant, DNSRecord] {
 		as[backend.Readiness](site, plain),
 		as[backend.Reports](site, plain),
 		as[backend.LanguageModel](site, plain),
+		as[backend.Health](site, plain),
 		quarantine.SharedBy(site),
 	})
 }
@@ -97,6 +100,7 @@ type adaptedSite struct {
 	backend.Readiness
 	backend.Reports
 	backend.LanguageModel
+	backend.Health
 	isShared func(domain string) bool
 }
 
@@ -133,6 +137,18 @@ func (plainSite) DoubtLink(_, _ string) string             { return "" }
 func (plainSite) OwnLevel(string) *policy.Level       { return &policy.Level{} }
 func (plainSite) WrittenRules(string) ruleset.Written { return ruleset.Written{} }
 func (plainSite) TakesDomains(string) bool            { return false }
+
+func (plainSite) LatestProblems() []problem.Problem   { return nil }
+func (plainSite) ProblemsOf(string) []problem.Problem { return nil }
+func (plainSite) CountWaiting(string) int             { return 0 }
+func (plainSite) MXState(string) mxwatch.State        { return mxwatch.Unknown }
+
+func (s plainSite) TenantNames() (all []string) {
+	for t := range s.TenantsAfter("") {
+		all = append(all, t.Name)
+	}
+	return all
+}
 
 func (plainSite) HasModel() bool                        { return false }
 func (plainSite) FindModelUse(string) *backend.ModelUse { return nil }

@@ -42,6 +42,7 @@ type Site[Tenant, DNSRecord any] interface {
 	Readiness
 	Reports
 	LanguageModel
+	Health
 	// IsShared reports whether anybody can get an address at a domain.
 	IsShared(domain string) bool
 }

@@ -89,12 +89,14 @@ func (p *Proxy) openServices(conf site.Config) error {
 	checklist, shadow := openChecklist(here, pod, server, stores.keys, phase, log)
 	issuers, signOn := openIssuers(here)
 	p.status = newStatusPage(p.report, here, pod, teacher.learner)
+	latest, gathering := openLatestProblems(p.status, phase)
 	mailer := &staffMailer{site: here, server: server, log: log}
 	here.Parts = site.Parts{
 		Log: log, Resolver: resolver, Server: server, Guard: guard, Counter: counter, Issuers: issuers,
 		Trail: newTrail(conf, p.lines, here, recorder.log), ConfigFile: locateFile(p.options.Source),
 		Status: p.status.gatherStatus, Ordered: certificates.ordered,
 		Commanded: lists.listForConsole, BeginLesson: teacher.beginUploadedLesson, SendSampleDigest: checklist.sendSampleDigest,
+		LatestProblems: latest.list, CountWaiting: shelving.countWaiting,
 		CheckRead: keeper.checkRead, Renewed: p.followPeople, Reports: reporting.consoleDesk(origins),
 	}
 	if shelving != nil {
@@ -136,6 +138,8 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"quarantine", digests},
 		{"checklist", shadow},
 		{"console", console},
+		{"latest problems", gathering},
+		{"MX records", watchMX(here, phase)},
 		{"directories", directories},
 		{"keeper", keeping},
 		{"origins", recalling},

@@ -24,6 +24,7 @@ func (s *Site) CheckRecords(ctx context.Context, tenant, domain string) []consol
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
 	all := checkMX(ctx, conf, resolver, domain)
+	s.mx.Note(domain, stateOfMX(all))
 	if s.Policy().Sends(tenant) || len(s.AddedKeys(domain)) > 0 {
 		for _, r := range conf.Keyring.CheckDomain(ctx, resolver, signing.Sender{Domain: domain, Sources: conf.FindSourcesOfAllHosts(tenant)}) {
 			all = append(all, senderRecord(r))
@@ -49,10 +50,13 @@ func checkMX(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, do
 	ours := map[string]bool{}
 	for _, host := range l.ListExchangers() {
 		r := console.DNSRecord{Purpose: "MX", Type: "MX", Name: domain, Value: "10 " + host + ".", State: "missing"}
+		own, err := assemble.LookUpHost(ctx, resolver, host)
+		if _, named := addresses[host]; !named && len(addresses) > 0 && assemble.IsUnanswered(err) {
+			failed = true // those may be other names for it
+		}
 		if failed {
 			r.State = "unknown"
 		}
-		own, _ := assemble.LookUpHost(ctx, resolver, host)
 		for name, theirs := range addresses {
 			if name == host || slices.ContainsFunc(theirs, func(a netip.Addr) bool { return slices.Contains(own, a) }) {
 				r.State, ours[name] = "found", true

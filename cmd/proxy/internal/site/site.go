@@ -21,10 +21,12 @@ import (
 	"sluice/console"
 	"sluice/dns"
 	"sluice/internal/filter/abuse"
+	"sluice/internal/problem"
 	"sluice/internal/stats"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/tenant/factor"
+	"sluice/internal/tenant/mxwatch"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/lesson"
@@ -60,6 +62,7 @@ type Site struct {
 	index    siteIndex
 	misfits  misfits
 	factors  factor.Verifier
+	mx       *mxwatch.Watch
 }
 
 // Parts are what a Site needs of the running proxy.
@@ -78,6 +81,9 @@ type Parts struct {
 
 	// Status asks all pods how they are.
 	Status func(context.Context) console.Status
+	// LatestProblems and CountWaiting are those of backend.Health.
+	LatestProblems func() []problem.Problem
+	CountWaiting   func(tenant string) int
 	// Ordered returns the certificate of the section acme, or a zero one.
 	Ordered func() tls.Certificate
 	// Commanded returns the entries made by "sluice list".
@@ -103,6 +109,7 @@ func Open(c settings.Config, lists *policy.LiveLists) *Site {
 	c.Changed, c.Reader = s.Renew, newKeyReader()
 	s.book = settings.Open(c)
 	s.factors.Ledger = s.book.People().(factor.Ledger)
+	s.mx = mxwatch.New(s.listTenantDomains, s.lookUpMX)
 	return s
 }
 
