@@ -120,7 +120,7 @@ func (c *Pages) testRecords(ctx context.Context, domain string) (all []backend.C
 	tested := map[string]bool{}
 	for _, r := range c.site.CheckRecords(ctx, tenant, domain) {
 		tested[r.Purpose] = true
-		if r.State == "found" && (r.Purpose != "MX" || r.Note == "") { // else another MX takes mail past the filter
+		if backend.IsSettled(r.Purpose, r.State, r.Note) {
 			found = append(found, r.Purpose)
 			continue
 		}
