@@ -31,6 +31,7 @@ type Console struct {
 	held     *heldmail.Pages
 	mail     *mail.Pages
 	status   *status.Pages
+	tenants  *tenants.Pages
 }
 
 // New returns a Console. Its Site, Mail and Book must not be replaced afterwards. Call Close when it is
@@ -55,9 +56,10 @@ func (c *Console) connect() {
 	c.held = heldmail.New(c.core, reported)
 	c.signin, c.status = signin.New(c.core), status.New(c.core)
 	c.settings, c.mail = settings.New(c.core, reported), mail.New(c.core, reported, c.held)
+	c.tenants = tenants.New(c.core, c.settings)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
-		tenants.New(c.core, c.settings).Subject(), overview.New(c.core).Subject(), c.status.Subject(), openAPISubject,
+		c.tenants.Subject(), overview.New(c.core).Subject(), c.status.Subject(), openAPISubject,
 	}
 	c.handler = web.NewHandler(c.core, c.subjects...)
 }
@@ -67,6 +69,7 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.handler.
 // Close ends the tests of the checklist, and waits for sign-in links that are being sent, for a minute at most.
 func (c *Console) Close() {
 	c.status.Close()
+	c.tenants.Close()
 	c.signin.Close()
 }
 

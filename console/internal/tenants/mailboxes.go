@@ -48,15 +48,18 @@ func (c *Pages) listOf(q *web.Call) (list mailboxes.List, owner string, err erro
 		return list, "", err
 	}
 	tenant, is := strings.CutPrefix(owner, policy.TenantOwner)
-	index := c.setup.MailboxIndex()
-	if !is || index == nil {
+	if !is || c.setup.MailboxIndex() == nil {
 		return list, "", web.ErrNotFound
 	}
 	if c.site.Incomplete() {
 		return list, "", web.ErrIncomplete
 	}
+	return c.mailboxesOf(tenant), owner, nil
+}
+
+func (c *Pages) mailboxesOf(tenant string) mailboxes.List {
 	owns := func(domain string) bool { name, ok := c.Site.TenantOf(domain); return ok && name == tenant }
-	return mailboxes.List{Index: index, Tenant: tenant, Owns: owns, Groups: c.site.GroupNames(tenant)}, owner, nil
+	return mailboxes.List{Index: c.setup.MailboxIndex(), Tenant: tenant, Owns: owns, Groups: c.site.GroupNames(tenant)}
 }
 
 // listChoices returns the lists that a page offers to p. here is the owner that it shows; "": none yet.

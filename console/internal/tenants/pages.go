@@ -17,15 +17,21 @@ type Pages struct {
 	Site     web.Site
 	site     backend.Site[web.Tenant, web.DNSRecord]
 	settings *settings.Pages
+
+	counts countReader
+	orders orders
 }
 
-// New returns the pages.
+// New returns the pages. Call Close when they are no longer needed.
 func New(from *web.Core, settingPages *settings.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
 		Site: from.Config.Site, site: from.Backend, settings: settingPages,
 	}
 }
+
+// Close ends the reading of counts.
+func (c *Pages) Close() { c.counts.close() }
 
 //go:embed pages
 var pageFiles embed.FS
@@ -49,6 +55,7 @@ func (c *Pages) Subject() web.Subject {
 			{Method: "PUT", Path: web.TenantsPath + "/{name}", Serve: c.putTenant, Least: web.Operator, API: true},
 			{Method: "POST", Path: web.TenantsPath + "/{name}", Serve: c.deleteTenant, Least: web.Operator, Page: "tenant"},
 			{Method: "DELETE", Path: web.TenantsPath + "/{name}", Serve: c.deleteTenant, Least: web.Operator, API: true},
+			{Method: "GET", Path: "/problems", Serve: c.listProblems, Least: web.Helpdesk, API: true},
 			{Method: "GET", Path: "/domains", Serve: c.openDomain, Least: web.Admin, Page: "none"},
 			{Method: "GET", Path: "/domains/{domain}", Serve: c.showDomain, Least: web.Admin, Page: "domain", API: true},
 			{Method: "POST", Path: "/domains/{domain}", Serve: c.changeDomain, Least: web.Admin, Page: "domain"},

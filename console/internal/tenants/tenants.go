@@ -11,7 +11,6 @@ import (
 	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
-	"sluice/internal/parse/mailquery"
 	"sluice/internal/tenant/provision"
 	"sluice/policy"
 	"sluice/settings"
@@ -26,72 +25,15 @@ type tenantRow struct {
 	Provisioned bool     `json:"provisioned"` // false: it is in the configuration file
 }
 
-// A TenantList is one page of tenants, sorted by name.
-type TenantList struct {
-	Tenants []tenantRow `json:"tenants"`
-	Next    string      `json:"next"`
-
-	Query  string       `json:"-"`
-	MayAdd bool         `json:"-"`
-	Saved  *web.Note    `json:"-"`
-	Wrong  *web.Failure `json:"-"` // the error in the form for a new tenant
-}
-
 // A tenantPage is one tenant. Its page asks whether to delete it.
 type tenantPage struct {
 	tenantRow
 	Wrong *web.Failure `json:"-"`
 }
 
-// The number of tenants on a page: 100, or at most 1,000 if the request says so.
-const (
-	tenantLimit    = 100
-	maxTenantLimit = 1000
-)
-
 func (c *Pages) rowOf(t web.Tenant) tenantRow {
 	admins := web.Union(t.Admins, c.setup.Names(policy.TenantOwner+t.Name, settings.Admin))
 	return tenantRow{t.Name, append([]string{}, t.Domains...), append([]string{}, admins...), !c.site.InFile(t.Name)}
-}
-
-func (c *Pages) listTenants(q *web.Call) (any, error) {
-	fields, limit := q.URL.Query(), tenantLimit
-	if text := fields.Get("limit"); text != "" {
-		var err error
-		if limit, err = strconv.Atoi(text); err != nil || limit < 1 || limit > maxTenantLimit {
-			return nil, web.BadInput("limit", "Write a number from 1 to 1000.")
-		}
-	}
-	return c.findTenants(mailquery.TrimQuestion(fields.Get("q")), fields.Get("next"), limit), nil
-}
-
-// findTenants returns the tenants after a name whose names begin with a text. The first page also has
-// the tenant of the domain or address that the text may be.
-func (c *Pages) findTenants(text, after string, limit int) *TenantList {
-	page := &TenantList{Tenants: []tenantRow{}, Query: text, MayAdd: c.site.Provisions()}
-	if domain, err := policy.NormalDomain(policy.DomainOf(text)); err == nil && after == "" {
-		if name, _ := c.Site.TenantOf(domain); name != "" && !strings.HasPrefix(name, text) {
-			page.Tenants = append(page.Tenants, c.rowOf(c.setup.Tenant(name)))
-		}
-	}
-	named := 0
-	if after < text {
-		after = text
-		if t, is := c.setup.Resolver.Tenant(text); is {
-			page.Tenants, named = append(page.Tenants, c.rowOf(t)), 1
-		}
-	}
-	for t := range c.site.TenantsAfter(after) {
-		if !strings.HasPrefix(t.Name, text) {
-			break
-		}
-		if named++; named > limit {
-			page.Next = after
-			break
-		}
-		page.Tenants, after = append(page.Tenants, c.rowOf(t)), t.Name
-	}
-	return page
 }
 
 func (c *Pages) showTenant(q *web.Call) (any, error) {
@@ -161,7 +103,7 @@ func (c *Pages) addTenant(q *web.Call) (any, error) {
 		err = c.provision(q, name, in)
 	}
 	if err != nil {
-		page := c.findTenants("", "", tenantLimit)
+		page := c.findTenants(listQuery{sort: byTrouble, limit: pageRows})
 		page.Wrong = c.log.FailureOf(err)
 		return page, err
 	}

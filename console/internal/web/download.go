@@ -1,6 +1,8 @@
 package web
 
 import (
+	"bytes"
+	"encoding/csv"
 	"io"
 	"net/http"
 	"strconv"
@@ -14,6 +16,15 @@ type Download struct {
 	Size    int64
 	Time    time.Time
 	CSV     string // the name of a table, without ".csv"; "": it is a message
+}
+
+// SaveCSV returns lines as a file for spreadsheets. Texts in them must have passed EscapeCell.
+func SaveCSV(name string, lines [][]string) Download {
+	file := bytes.NewBufferString("\uFEFF") // without it, Excel does not read UTF-8
+	w := csv.NewWriter(file)
+	w.UseCRLF = true      // RFC 4180
+	_ = w.WriteAll(lines) // a bytes.Buffer does not fail
+	return Download{Message: file, Size: int64(file.Len()), CSV: name}
 }
 
 // downloadTime is how long a download may take: 15 minutes, enough for 50 MiB at 500 kbit/s.

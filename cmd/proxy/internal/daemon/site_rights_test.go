@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"math"
 	"net/http/httptest"
 	"net/url"
 	"slices"
@@ -208,5 +209,25 @@ func TestRequestsDoNotWalkTenants(t *testing.T) {
 	}
 	if allocations[1] > allocations[0]+200 {
 		t.Errorf("allocations with 10 and with 300 tenants: %v", allocations)
+	}
+}
+
+func TestTableOfTenantsCostsWhatItsRowsDo(t *testing.T) {
+	var allocations []float64
+	for _, n := range []int{30, 1000} {
+		var file strings.Builder
+		file.WriteString("  - {domains: [.t.test], servers: [{address: \"127.0.0.1:9\"}]}\ntenants:\n")
+		for i := range n {
+			fmt.Fprintf(&file, "  - {name: t%d, domains: [d%[1]d.t.test]}\n", i)
+		}
+		p := newTestProgram(t, goodConfig(t, file.String()))
+		ops, least := signIn(t, p, "operator", ""), math.Inf(1)
+		for range 3 { // the order may expire in one of them
+			least = min(least, testing.AllocsPerRun(1, func() { ops.want(200, "GET /tenants?sort=domains&q=t&limit=20") }))
+		}
+		allocations = append(allocations, least)
+	}
+	if allocations[1] > allocations[0]+200 {
+		t.Errorf("allocations with 30 and with 1,000 tenants: %v", allocations)
 	}
 }

@@ -1,0 +1,26 @@
+package tenants
+
+import (
+	"strings"
+
+	"sluice/console/internal/web"
+	"sluice/internal/problem"
+	"sluice/policy"
+)
+
+// listProblems gives programs what the frame of each page says, or the problems of the tenant that they name.
+func (c *Pages) listProblems(q *web.Call) (any, error) {
+	var all []problem.Problem
+	if asked := strings.TrimSpace(q.URL.Query().Get("tenant")); asked == "" {
+		all = c.rights.ProblemsFor(q.Who)
+	} else {
+		name := strings.TrimPrefix(asked, policy.TenantOwner)
+		if _, known := c.setup.Resolver.Tenant(name); !known || c.rights.Over(q.Who, policy.TenantOwner+name) < web.Helpdesk {
+			return nil, web.ErrNoTenant
+		}
+		all = c.site.ProblemsOf(name)
+	}
+	return struct {
+		Problems []problem.Problem `json:"problems"`
+	}{append([]problem.Problem{}, all...)}, nil
+}
