@@ -1,9 +1,7 @@
 package mail
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/csv"
 	"net/url"
 	"slices"
 	"strconv"
@@ -275,11 +273,8 @@ func (t *table) CountRequests() int {
 
 // saveTable returns the rows of a table as a file. Its name says if some are missing.
 func (c *Pages) saveTable(q *web.Call, t *table) web.Download {
-	file := bytes.NewBufferString("\uFEFF") // without it, Excel does not read UTF-8
-	w, now := csv.NewWriter(file), c.rights.NowFor(q.Who)
-	w.UseCRLF = true // RFC 4180
-	// A bytes.Buffer does not fail.
-	_ = w.Write([]string{"time", "score", "verdict", "forecast", "subject", "from", "envelope_sender", "to", "reason", "rule", "review", "tenant", "id"})
+	now := c.rights.NowFor(q.Who)
+	lines := [][]string{{"time", "score", "verdict", "forecast", "subject", "from", "envelope_sender", "to", "reason", "rule", "review", "tenant", "id"}}
 	for _, r := range t.Rows {
 		var to []string
 		for _, one := range r.To {
@@ -296,14 +291,13 @@ func (c *Pages) saveTable(q *web.Call, t *table) web.Download {
 		} {
 			line = append(line, web.EscapeCell(text))
 		}
-		_ = w.Write(line)
+		lines = append(lines, line)
 	}
-	w.Flush()
 	name := t.path[1:] + now.Format("-20060102-1504")
 	if t.IsUnsure() {
 		name += "-incomplete"
 	}
-	return web.Download{Message: file, Size: int64(file.Len()), CSV: name}
+	return web.SaveCSV(name, lines)
 }
 
 // IsUnsure reports whether the view may have more mail than was found.
