@@ -172,10 +172,6 @@ func measureTenants(b *testing.B, src config.Source, n int) {
 	measure("admin-changes-ms", ms, 5, func(int) { open(admin, "/changes") })
 	measure("first-status-ms", ms, 1, func(int) { open(operator, "/status") })
 	measure("status-ms", ms, 5, func(int) { open(operator, "/status") })
-	measure("first-tenants-ms", ms, 1, func(int) { open(operator, "/tenants") })
-	measure("tenants-ms", ms, 100, func(int) { open(operator, "/tenants") })
-	measure("tenants-search-ms", ms, 100, func(int) { open(operator, "/tenants?q=t&sort=mail&next=500") })
-	measure("tenants-api-ms", ms, 100, func(int) { operator.want(200, "GET /tenants") })
 	measure("digest-plans-ms", ms, 20, func(int) { p.site.Plans() })
 	in, recipients := p.site.Policy(), make([]policy.Mailbox, 1000)
 	for i := range recipients {
@@ -203,6 +199,11 @@ func measureTenants(b *testing.B, src config.Source, n int) {
 	client.Quit()
 	measure("idle-ms/min", ms, 1, func(int) { time.Sleep(time.Minute) })
 	measure("top-level-change-ms", ms, 1, func(int) { operator.want(200, `PATCH /settings/tenant: {"thresholds": {"tag": 4}}`) })
+	// Last, as the table starts the look-ups of MX records.
+	measure("first-tenants-ms", ms, 1, func(int) { open(operator, "/tenants") })
+	measure("tenants-ms", ms, 100, func(int) { open(operator, "/tenants") })
+	measure("tenants-search-ms", ms, 100, func(int) { open(operator, "/tenants?q=t&sort=mail&next=500") })
+	measure("tenants-api-ms", ms, 100, func(int) { operator.want(200, "GET /tenants") })
 }
 
 // usedCPU returns the CPU time of this process, the collector's included.
