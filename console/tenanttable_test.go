@@ -175,6 +175,9 @@ func TestStaffSeeOnlyTheirOwnProblems(t *testing.T) {
 	if page := text(ops.get("/mail")); strings.Contains(page, `aria-label="Problems"`) {
 		t.Error("an operator is told of a warning")
 	}
+	if s.ofSite[0].Reach = (&problem.Reach{Tenants: 1, Of: 303}); !strings.Contains(text(ops.get("/mail")), "1 of 303 tenants") {
+		t.Error("an operator is not told of a tenant's outage")
+	}
 	s.ofSite[0].Severity = problem.Waiting
 	if !strings.Contains(text(ops.get("/mail")), line) || strings.Contains(text(w.as("admin", "clinic").get("/mail")), line) {
 		t.Error("the site's outage is not for operators alone")

@@ -53,16 +53,19 @@ func (v *View) Trouble() *trouble {
 	return &trouble{all[:told], len(all) - told, all[0].Severity == problem.Waiting, len(p.Tenants) > 1 || p.SeesAll()}
 }
 
-// Outage returns the headline of Status for an operator on another page, or "" if no mail is waiting.
-func (v *View) Outage() string {
+// Outage returns the headline of Status for an operator on another page, or nil while all mail flows.
+func (v *View) Outage() *Note {
 	if v.Call.Who.Highest() < Operator || v.Call.URL.Path == "/status" {
-		return ""
+		return nil
 	}
 	all := v.server.rights.ProblemsFor(v.Call.Who)
-	if problem.WaitingSince(all).IsZero() {
-		return ""
+	switch head := problem.Headline(all, v.Now); {
+	case !problem.WaitingSince(all).IsZero():
+		return &Note{Class: "bad", Head: head}
+	case head != problem.Headline(nil, v.Now):
+		return &Note{Class: "soon", Head: head}
 	}
-	return problem.Headline(all, v.Now)
+	return nil
 }
 
 // Since returns when a problem began. Unlike When it is English on every page, as problems are.
