@@ -14,7 +14,7 @@ import (
 type Reach struct {
 	Tenants int `json:"tenants"`
 	Of      int `json:"of"` // all tenants
-	// Either Names has the tenants, or they are all whose mail takes one of Routes (see NameRoute). Without both, all are meant.
+	// Either Names has the tenants, sorted, or they are all whose mail takes one of Routes (see NameRoute). Without both, all are meant.
 	Names  []string `json:"names,omitempty"`
 	Routes []string `json:"routes,omitempty"`
 	// Staff is what their staff read. The operators' text names hosts, commands and other tenants.
@@ -83,7 +83,8 @@ func (r *Reach) Has(p *policy.Snapshot, tenant string) bool {
 	if len(r.Routes) > 0 && r.Of > 0 {
 		return slices.ContainsFunc(ListRoutes(p, tenant), func(name string) bool { return slices.Contains(r.Routes, name) })
 	}
-	return len(r.Names) == 0 || slices.Contains(r.Names, tenant)
+	_, isNamed := slices.BinarySearch(r.Names, tenant)
+	return isNamed || len(r.Names) == 0
 }
 
 // forStaff has what a tenant's staff read of a problem that is theirs alone, and holds no mail up.

@@ -150,15 +150,19 @@ func (s *statusPage) answerStatus(ctx context.Context, body []byte) []byte {
 }
 
 // gatherStatus returns the reports of all pods as one.
-func (s *statusPage) gatherStatus(ctx context.Context) console.Status { return s.gather(ctx, nil) }
-
-func (s *statusPage) gather(ctx context.Context, body []byte) console.Status {
-	members := s.pod.Members()
-	all := console.Status{Problems: []console.Problem{}, Pods: []console.Pod{}, Servers: []console.Peer{}, Engines: []console.Peer{}, Stores: []console.Peer{}}
+func (s *statusPage) gatherStatus(ctx context.Context) console.Status {
+	all := s.gather(ctx, nil)
 	all.Restart, all.Layers = describeLoss(s.site.Config()), describeLayers(s.site.Config(), s.learner)
 	all.Layers = append(all.Layers, describeMoves(s.pod))
 	all.Layers = append(all.Layers, describeSecondFactor(s.site)...)
 	all.Layers = append(all.Layers, describeSTARTTLS(s.site.Config())...)
+	return all
+}
+
+// gather is gatherStatus without the layers, for the reports that body asks for.
+func (s *statusPage) gather(ctx context.Context, body []byte) console.Status {
+	members := s.pod.Members()
+	all := console.Status{Problems: []console.Problem{}, Pods: []console.Pod{}, Servers: []console.Peer{}, Engines: []console.Peer{}, Stores: []console.Peer{}}
 	var found []problem.Problem
 	add := func(m cluster.Member, r *report) {
 		pod := console.Pod{Name: m.Name, Address: m.Address, OK: r != nil}
@@ -207,7 +211,7 @@ func (s *statusPage) gather(ctx context.Context, body []byte) console.Status {
 // gatherProblems returns the problems of all pods, the worst first.
 func (s *statusPage) gatherProblems(ctx context.Context) []problem.Problem {
 	all := []problem.Problem{}
-	for _, p := range s.gatherStatus(ctx).Problems {
+	for _, p := range s.gather(ctx, nil).Problems {
 		all = append(all, problem.Problem(p))
 	}
 	return all
