@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"unicode/utf8"
 
 	"sluice/filter"
 	"sluice/internal/vault"
@@ -33,31 +32,6 @@ func TestExcerpt(t *testing.T) {
 		r.send("250 ", "Message-ID: <1@x.test>\r\nMIME-Version: 1.0\r\n"+c.message, "ann@y.test")
 		if card := r.await(vault.Copy, "ann@y.test")[0].Card; card.Text != c.text || strings.Join(card.Attachments, " ") != c.files || card.MessageID != "<1@x.test>" {
 			t.Errorf("%q gives %q, %q and %q", c.message, card.Text, card.Attachments, card.MessageID)
-		}
-	}
-}
-
-// A text that is added in runs must be the one that is added character by character.
-func TestTextInRuns(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
-	parts := []string{"a", "word", "two words", "~", " ", " ", "  ", "\t", "\n", "\r\n", "\x00", "\x7f", "é", "\u00a0", "\u0085", "\u2003", "\xff"}
-	for round := range 2000 {
-		var whole, single text
-		for range 3 {
-			var s string
-			for range random.IntN(12) {
-				s += parts[random.IntN(len(parts))]
-			}
-			if round%100 == 0 {
-				s = strings.Repeat(s, 1000) // beyond MaxText
-			}
-			whole.add([]byte(s))
-			for _, c := range strings.Split(s, "") {
-				single.add([]byte(c))
-			}
-		}
-		if got, want := whole.String(), single.String(); got != want || !utf8.ValidString(got) || len(whole.octets) > vault.MaxText+8 {
-			t.Fatalf("round %d: got %.200q of %d octets, want %.200q", round, got, len(whole.octets), want)
 		}
 	}
 }

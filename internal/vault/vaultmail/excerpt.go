@@ -4,15 +4,11 @@ import (
 	"bytes"
 	"context"
 	"slices"
-	"strings"
 	"sync"
-	"unicode"
-	"unicode/utf8"
 
 	"sluice/filter"
 	"sluice/internal/filter/catalog"
-	"sluice/internal/parse/byteset"
-	"sluice/internal/vault"
+	"sluice/internal/mail/bodytext"
 	"sluice/policy"
 	"sluice/stream/mime"
 	"sluice/stream/wire"
@@ -21,7 +17,7 @@ import (
 // Rules of the Module.
 var Rules = catalog.Export[filter.Rules](catalog.Vault)
 
-// A Module collects for the cards what a reader sees of a message. It needs filter.Content and the module links in the
+// A Module collects for the cards the text by which a message is found. It needs filter.Content and the module links in the
 // chain. It reads only mail that may be held or copied.
 type Module struct {
 	// Also reports whether a recipient's mail may get into the vault for another reason. Nil: it may not.
@@ -41,7 +37,7 @@ func (m Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 }
 
 func newExcerpt(ch *filter.Channel) *excerpt {
-	x := &excerpt{channel: ch, text: texts.Get().(*text)}
+	x := &excerpt{channel: ch, text: texts.Get().(*bodytext.Text)}
 	filter.Shown.Subscribe(ch, x.addText)
 	return x
 }
@@ -58,16 +54,13 @@ const (
 // An excerpt is the beginning of a message's text, and the names of its files.
 type excerpt struct {
 	channel   *filter.Channel
-	text      *text // nil after Close
+	text      *bodytext.Text // nil after Close
 	files     []string
 	messageID string
 
 	part    *filter.Part // whose text came last
 	shown   bool         // it is shown with the message
 	reading int          // its first charset
-	// Of the forms in a multipart/alternative, mail programs show the last. So each replaces the one before it.
-	form  *filter.Part // the form that the text ends with
-	forms int          // where in the text it begins
 }
 
 func (x *excerpt) addText(t filter.ShownText) {
@@ -75,44 +68,14 @@ func (x *excerpt) addText(t filter.ShownText) {
 		if len(bytes.TrimSpace(t.Text)) == 0 { // an empty form replaces nothing
 			return
 		}
-		x.part, x.shown, x.reading = t.Part, isShown(t.Part), t.Part.Reading
+		x.part, x.shown, x.reading = t.Part, bodytext.IsShown(t.Part), t.Part.Reading
 		if x.shown {
-			x.beginPart(t.Part)
+			x.text.BeginPart(t.Part)
 		}
 	}
 	if x.shown && t.Part.Reading == x.reading {
-		x.text.add(t.Text)
+		x.text.Add(t.Text)
 	}
-}
-
-// beginPart prepares the text for that of another part.
-func (x *excerpt) beginPart(p *filter.Part) {
-	form := p
-	for form.Parent != nil && !slices.Contains(form.Parent.Declared, "multipart/alternative") {
-		form = form.Parent
-	}
-	switch {
-	case form == x.form:
-	case x.form != nil && form.Parent != nil && form.Parent == x.form.Parent:
-		x.text.octets = x.text.octets[:x.forms]
-	default:
-		x.forms = len(x.text.octets)
-	}
-	x.form, x.text.breaks = form, 2
-}
-
-// isShown reports whether mail programs show a part's text with the message: it is neither a file, nor a part of an
-// attached message, nor an invitation or the like.
-func isShown(p *filter.Part) bool {
-	if p.MIME == nil || p.Made || !p.HTML && len(p.Declared) > 0 && !slices.Contains(p.Declared, "text/plain") {
-		return false
-	}
-	for m := p.MIME; m != nil; m = m.Parent {
-		if m.View > 0 || m.Attached || m.Kind == mime.Message && m.Parent != nil {
-			return false
-		}
-	}
-	return true
 }
 
 func (x *excerpt) OpenPart(p *filter.Part) {
@@ -141,72 +104,10 @@ func (*excerpt) PartData(*filter.Part, []byte) {}
 func (*excerpt) ClosePart(*filter.Part)        {}
 
 func (x *excerpt) Close() {
-	*x.text = text{octets: x.text.octets[:0]}
+	x.text.Reset()
 	texts.Put(x.text)
 	x.text = nil
 }
 
 // texts are reused, as most mail that may be held is not.
-var texts = sync.Pool{New: func() any { return new(text) }}
-
-// A text has the first vault.MaxText octets of what is added. Runs of blanks are one space and at most one line is
-// empty, as the layout of a page would otherwise leave no room for its words.
-type text struct {
-	octets []byte
-	breaks int  // line ends since the last word
-	blank  bool // other white space since then
-}
-
-// add adds UTF-8, which may end inside a character.
-func (t *text) add(p []byte) {
-	for len(p) > 0 && len(t.octets) < vault.MaxText {
-		r, n := utf8.DecodeRune(p)
-		switch {
-		case r == '\n':
-			t.breaks++
-		case r == ' ' || r == '\t':
-			t.blank, n = true, noIndent.Find(p)
-		case unicode.IsSpace(r):
-			t.blank = true
-		case unicode.IsControl(r):
-		default:
-			n += measurePlain(p[n:max(n, min(len(p), vault.MaxText-len(t.octets)))])
-			switch {
-			case len(t.octets) == 0:
-			case t.breaks > 0:
-				t.octets = append(t.octets, "\n\n"[:min(t.breaks, 2)]...)
-			case t.blank:
-				t.octets = append(t.octets, ' ')
-			}
-			t.octets, t.breaks, t.blank = append(t.octets, p[:n]...), 0, false
-		}
-		p = p[n:]
-	}
-}
-
-var noIndent = byteset.Where(func(c byte) bool { return c != ' ' && c != '\t' })
-
-// measurePlain returns how many octets at the start of p stay as they are: printable ASCII with single spaces, up to
-// the end of a word.
-func measurePlain(p []byte) (n int) {
-	before := byte('x')
-	for _, c := range p {
-		if c < ' ' || c > '~' || c|before == ' ' { // the last: two spaces
-			break
-		}
-		before = c
-		n++
-	}
-	if before == ' ' {
-		n--
-	}
-	return n
-}
-
-func (t *text) String() string {
-	s := string(t.octets[:min(len(t.octets), vault.MaxText)])
-	if utf8.ValidString(s) { // much faster
-		return s
-	}
-	return strings.ToValidUTF8(s, "")
-}
+var texts = sync.Pool{New: func() any { return new(bodytext.Text) }}
