@@ -297,7 +297,7 @@ func (p *page) endAnchor() {
 		if t.anchors <= fewLinks {
 			t.ownLinks.add(a.href, domain, t.from, shown != nil)
 		}
-		if t.countAnchor(a.href, p.base); t.anchors > fewLinks {
+		if t.countAnchor(a.href, p.base); t.anchors > fewLinks && !p.sight.whole {
 			p.view.Release()
 		}
 		if shown == nil || p.s.notes[mismatch].state != 0 {

@@ -73,7 +73,9 @@ func (s *scanner) OpenPart(p *filter.Part) {
 			pg.repeats = new(repeats)
 		}
 		pg.repeats.reset()
-		pg.view.Reset(pg)
+		if pg.view.Reset(pg); pg.sight.whole {
+			pg.view.FollowWhole()
+		}
 	}
 	s.pages = append(s.pages, pg)
 	if slices.Contains(p.Declared, "text/calendar") {
@@ -94,6 +96,10 @@ func (s *scanner) Text(p *filter.Part, b []byte) {
 		return
 	}
 	if p.HTML {
+		if pg.sight.whole && p.Reading > 0 { // the same text again
+			pg.view.Release()
+			pg.sight.whole = false
+		}
 		pg.html.write(b)
 		pg.size += len(b)
 		pg.betweenWords = false

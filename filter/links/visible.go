@@ -11,6 +11,7 @@ import (
 // A sight collects the text that no style hides, for visible.Text.
 type sight struct {
 	wanted bool // by another module
+	whole  bool // visible.Runs is wanted
 	exact  bool
 	unsure bool // buf may have hidden text
 	buf    []byte
@@ -19,6 +20,7 @@ type sight struct {
 func (s *sight) open(ch *filter.Channel, p *filter.Part) {
 	s.wanted, s.buf = p.HTML && visible.Text.Wanted(ch), emptied(s.buf)
 	s.exact, s.unsure = s.wanted && visible.IsExactWanted(ch), false
+	s.whole = p.HTML && visible.Runs.Wanted(ch)
 }
 
 // countExact returns the number of shown octets up to which every page is followed.
@@ -31,6 +33,9 @@ func (s *sight) countExact() int {
 
 // ReadText implements visible.Reader. Doubtful text is read, but also counts as hidden: so doubt gains a sender nothing.
 func (p *page) ReadText(text []byte, how visible.Sight) {
+	if p.sight.whole {
+		visible.Runs.Publish(p.s.ch, visible.Run{Part: p.part, Text: text, Sight: how})
+	}
 	if s := &p.sight; s.wanted && !s.unsure && p.view.IsStopped() {
 		p.publishSight(false)
 		s.unsure = true
@@ -59,13 +64,16 @@ func (p *page) ReadText(text []byte, how visible.Sight) {
 func (p *page) countShown(text []byte) {
 	if p.count(text); p.s.traits.anchors <= fewLinks {
 		p.hidden.addShown(text)
-	} else if p.letters >= p.sight.countExact() {
+	} else if p.letters >= p.sight.countExact() && !p.sight.whole {
 		p.view.Stop()
 	}
 }
 
 // ReadBreak implements visible.Reader.
 func (p *page) ReadBreak() {
+	if p.sight.whole {
+		visible.Runs.Publish(p.s.ch, visible.Run{Part: p.part, Text: newline})
+	}
 	if p.sight.wanted {
 		p.sight.buf = append(p.sight.buf, '\n')
 	}

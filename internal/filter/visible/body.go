@@ -44,10 +44,13 @@ func (b *Body) Shows(p *filter.Part) bool {
 	if b.Strict && (len(p.Names) > 0 || p.MIME.Type != "text/plain" && p.MIME.Type != "text/html") {
 		return false
 	}
-	if place := p.Path[strings.LastIndexByte(p.Path, '.')+1:]; place == "0" || place == "end" { // before or after all parts
-		return false
-	}
-	return IsInBody(p)
+	return !IsMargin(p) && IsInBody(p)
+}
+
+// IsMargin reports whether a part is the text before or after all parts of a multipart.
+func IsMargin(p *filter.Part) bool {
+	place := p.Path[strings.LastIndexByte(p.Path, '.')+1:]
+	return place == "0" || place == "end"
 }
 
 // IsInBody reports whether neither a part nor one around it is a file or an attached message.

@@ -24,7 +24,10 @@ type Page struct {
 	to         Reader
 	holding    bool
 	stopped    bool
+	whole      bool // see FollowWhole
 	inTemplate bool // one has begun, so a style sheet may have no effect
+
+	mostTags, mostText int // that are held
 
 	held     []heldTag
 	heldText []byte
@@ -46,6 +49,13 @@ func (p *Page) Reset(to Reader) {
 	p.held, p.heldText, p.heldKeys = p.held[:0], p.heldText[:0], p.heldKeys[:0]
 	p.to, p.holding, p.stopped, p.inTemplate = to, true, false, false
 	p.afterBreak, p.indented, p.inLine = false, false, false
+	p.whole, p.mostTags, p.mostText = false, mostHeldTags, mostHeldText
+}
+
+// FollowWhole is for a page that a person will read. The Reader also gets the blanks and breaks between hidden words,
+// as Unseen text, and 32 times as much is held back. Call it after Reset.
+func (p *Page) FollowWhole() {
+	p.whole, p.mostTags, p.mostText = true, 32*mostHeldTags, 32*mostHeldText
 }
 
 // Stop makes all further text count as shown, which saves work.
@@ -67,6 +77,7 @@ func (p *Page) AddSheet(text []byte, reach css.Reach) {
 var (
 	notBlank = byteset.Where(func(c byte) bool { return c != ' ' && c != '\t' && c != '\r' && c != '\n' })
 	blank    = []byte(" ")
+	lineFeed = []byte("\n")
 )
 
 // AddIndent is AddText for blanks after a tag that ends a word.
@@ -82,7 +93,7 @@ func (p *Page) AddText(text []byte) {
 		p.endIndent()
 		text, p.afterBreak = text[n:], false
 	}
-	if p.holding && len(p.heldText)+len(text) <= mostHeldText {
+	if p.holding && len(p.heldText)+len(text) <= p.mostText {
 		p.heldText = append(p.heldText, text...)
 		return
 	}
@@ -111,7 +122,7 @@ func (p *Page) AddTag(tag *Tag, keys []css.Key) {
 		return
 	}
 	p.heldKeys = append(p.heldKeys, keys...)
-	if p.held = append(p.held, heldTag{*tag, int32(len(p.heldText)), int32(len(p.heldKeys))}); len(p.held) == mostHeldTags {
+	if p.held = append(p.held, heldTag{*tag, int32(len(p.heldText)), int32(len(p.heldKeys))}); len(p.held) == p.mostTags {
 		p.Release()
 	}
 }
@@ -141,6 +152,9 @@ func (p *Page) Release() {
 }
 
 func (p *Page) passText(text []byte) {
+	if p.whole && !p.inLine && len(text) > 0 && text[0] <= ' ' {
+		p.to.ReadText(blank, Unseen)
+	}
 	for !p.inLine && len(text) > 0 && text[0] <= ' ' {
 		text = text[1:]
 	}
@@ -175,6 +189,8 @@ func (p *Page) passTag(tag *Tag, keys []css.Key) {
 	}
 	if breaks {
 		p.passBreak()
+	} else if p.whole && tag.isBreak {
+		p.to.ReadText(lineFeed, Unseen)
 	}
 }
 

@@ -39,6 +39,17 @@ type Piece struct {
 	Unsure bool
 }
 
+// Runs has all text of each HTML part in its first charset, in order, and says which is seen. With a subscriber, pages
+// are followed to their end, which costs time and may change findings: so it is not for mail that is being judged.
+var Runs = filter.NewTopic[Run]()
+
+// A Run is some text of a part: UTF-8 in whole characters, with a line feed for each tag that separates words.
+type Run struct {
+	Part  *filter.Part
+	Text  []byte
+	Sight Sight
+}
+
 // Links has an event each time that a reader can follow a link, without a limit on their number. Subscribe before
 // package links opens the message.
 var Links = filter.NewTopic[Link]()

@@ -18,12 +18,13 @@ const (
 	maxKept    = 1000    // links to choose from; as many again are kept if each has a new host
 )
 
-// A collector is the module, and its scanner, that gathers the fields, links and files of one message.
+// A collector is the module, and its scanner, that gathers the text, fields, links and files of one message.
 type collector struct {
 	header  []Field
 	files   []foundFile
 	links   []foundLink
 	partial bool
+	preview preview
 
 	seed      maphash.Seed
 	seenLinks map[[2]uint64]bool // by the hashes of target and text
@@ -56,8 +57,11 @@ func (*collector) Close()                        {}
 
 func (c *collector) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	visible.Links.Subscribe(ch, c.addLink)
+	visible.Runs.Subscribe(ch, c.preview.addRun)
 	return c
 }
+
+func (c *collector) Text(p *filter.Part, text []byte) { c.preview.addSource(p, text) }
 
 func (c *collector) Field(p *filter.Part, f mime.Field) {
 	if p.Parent != nil {

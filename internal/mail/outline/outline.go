@@ -1,5 +1,5 @@
-// Package outline lists the header, links and files of a stored message, for a person who has to judge it. It reads the
-// message as the filter does. It fetches nothing and runs nothing.
+// Package outline has the text, header, links and files of a stored message, for a person who has to judge it. It reads
+// the message as the filter does. It fetches nothing and runs nothing.
 package outline
 
 import (
@@ -16,9 +16,13 @@ import (
 	"sluice/stream/unpack"
 )
 
-// An Outline describes a message. Each text is one line that is safe to display (wire.OneLine). Together they have at
-// most 12 kB, even when escaped for HTML.
+// An Outline describes a message. Each text of Header, Links and Files is one line that is safe to display
+// (wire.OneLine). Together they have at most 12 kB, even when escaped for HTML.
 type Outline struct {
+	// Text is what its reader sees, and Hidden the other text of its body. Each has at most bodytext.Max octets, and is
+	// as its author wrote it.
+	Text, Hidden string
+
 	Header []Field
 	Links  []Link
 	Files  []File
@@ -67,6 +71,7 @@ func Read(ctx context.Context, message io.Reader) (Outline, error) {
 	incomplete := slices.ContainsFunc(run.Finish(ctx), leavesUnread)
 
 	o := Outline{Header: chooseFields(c.header), Files: chooseFiles(c.files), Partial: incomplete || c.partial}
+	o.Text, o.Hidden = c.preview.finish()
 	all := c.listLinks()
 	o.Links = chooseLinks(all)
 	o.HeaderCut = len(o.Header) < len(c.header)
