@@ -53,7 +53,7 @@ func (w *stocked) putPhishing(odd ...string) string {
 	w.ring.Add(o)
 	writer := w.vault.Begin(vault.Held)
 	fmt.Fprintf(writer, "Subject: %s\r\nX-Mailer: Bulk 7\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\nContent-Type: text/html; charset=utf-8\r\n\r\n"+
-		"<a href=\"https://school.test@trap.test/%s\">%[2]sSign in</a>\r\n--b\r\nContent-Disposition: attachment; filename=\"%sform.pdf\"\r\n\r\n%%PDF-1.4\r\n--b--\r\n",
+		lighthouse+"<a href=\"https://school.test@trap.test/%s\">%[2]sSign in</a>\r\n--b\r\nContent-Disposition: attachment; filename=\"%sform.pdf\"\r\n\r\n%%PDF-1.4\r\n--b--\r\n",
 		o.Subject, html.EscapeString(more), more)
 	entries, err := writer.Commit(context.Background(), vault.Card{
 		Tenant: "school", Mailbox: ann, Envelope: vault.Envelope{From: o.From, To: ann}, From: o.From, Name: more + "Microsoft", Subject: o.Subject, Text: lighthouse,
@@ -180,7 +180,9 @@ func TestTextsOfTheTableStayText(t *testing.T) {
 	w.keepReports()
 	key, it := w.putPhishing(oddText), w.as("user", "it@school.test")
 	for _, path := range []string{toReview, "/quarantine?open=" + url.QueryEscape(key), "/quarantine/" + strings.Replace(key, " ", "?rcpt=", 1)} {
-		wantTexts(t, text(it.get(path)), []string{"&lt;img src=x&gt;"}, "<img src=x", "\u202e", strings.Repeat("W", 2000))
+		page := text(it.get(path))
+		wantTexts(t, page, []string{"&lt;img src=x&gt;"}, "<img src=x", "\u202e")
+		wantTexts(t, regexp.MustCompile(`<div class="letter words">[^<]*`).ReplaceAllString(page, ""), nil, strings.Repeat("W", 2000)) // only the message's own text is whole
 	}
 	for _, path := range []string{toReview, "/mail", "/quarantine"} {
 		if lines, _ := it.save(path); len(lines) != 1 || !strings.HasPrefix(lines[0][4], "'=1+1;'@x <img src=x> fdp") {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -44,6 +45,7 @@ type stocked struct {
 	reply   func(subject string) wire.Reply // nil: all is taken
 	got     []string                        // subjects
 	learned int
+	content string // of the messages that put stores, after their first field; "": the text of the card
 }
 
 func newStocked(t *testing.T) *stocked {
@@ -108,7 +110,7 @@ func (w *stocked) put(shelf vault.Shelf, rcpt, subject string, change ...func(*v
 		f(&card)
 	}
 	writer := w.vault.Begin(shelf)
-	fmt.Fprintf(writer, "Subject: x\r\n\r\n%s\r\n", lighthouse)
+	fmt.Fprintf(writer, "Subject: x\r\n%s\r\n", cmp.Or(w.content, "\r\n"+card.Text))
 	entries, err := writer.Commit(context.Background(), card)
 	if err != nil {
 		w.t.Fatal(err)
@@ -516,7 +518,7 @@ const hostile = "<script>alert(1)</script><img src=x>\"'\r\nSet-Cookie: a=b\u202
 
 func beHostile(c *vault.Card) {
 	c.Name, c.From, c.Author, c.Reason, c.Attachments = hostile, hostile, "", hostile, []string{hostile}
-	c.Text = hostile + "\x00\x1b[2J\n\n\n\nhttps://evil.test/" + strings.Repeat("x", 20_000)
+	c.Text = lighthouse + hostile + "\x00\x1b[2J\n\n\n\nhttps://evil.test/" + strings.Repeat("x", 20_000)
 }
 
 func TestStoredTextStaysText(t *testing.T) {

@@ -120,7 +120,7 @@ func (h Held) IsStored() bool { return h.entry != nil }
 // and its sender has had a 250.
 func (h Held) IsUndelivered() bool { return h.IsStored() && catalog.Find(h.Rule).IsIn(catalog.Spool) }
 
-// Text returns the first 16 KiB of what a reader sees of a stored message, and the names of its attachments.
+// Text returns the first 16 KiB of a stored message's text, hidden or not, and the names of its attachments.
 // Both are as their author wrote them.
 func (h Held) Text() (text string, attachments []string) {
 	if h.entry == nil {

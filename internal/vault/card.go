@@ -62,7 +62,7 @@ type Card struct {
 	Findings []Finding `json:"findings,omitempty"` // the first 200 are stored
 
 	Attachments []string `json:"attachments,omitempty"` // their names; the first 200 are stored
-	Text        string   `json:"text,omitempty"`        // what a reader sees; the first MaxText octets are stored
+	Text        string   `json:"text,omitempty"`        // for the search, with hidden text; the first MaxText octets are stored
 
 	// SenderProved is true if SPF or DKIM has proved the domain of the reverse-path.
 	SenderProved bool `json:"sender_proved,omitempty"`

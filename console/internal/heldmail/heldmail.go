@@ -173,8 +173,8 @@ func (m Mail) Search(q *web.Call, mailbox string, query quarantine.Query) (quara
 	return m.List(q.Context(), query)
 }
 
-// Read returns the text of a message that getFrom has returned, and the names of its attachments. It returns
-// nothing to those who may not read it.
+// Read returns the text for the search of a message that getFrom has returned, and the names of its attachments. It
+// returns nothing to those who may not read it.
 func (m Mail) Read(q *web.Call, h quarantine.Held) (text string, attachments []string, err error) {
 	if !h.IsStored() || !m.Reads(h.Rcpt) {
 		return "", nil, nil
@@ -189,7 +189,7 @@ func (m Mail) Read(q *web.Call, h quarantine.Held) (text string, attachments []s
 	return text, attachments, nil
 }
 
-// ReadOutline returns the header, links and files of a message, or nil like Read. That must have recorded the reading.
+// ReadOutline returns what a reader sees of a message, or nil like Read. That must have recorded the reading.
 func (m Mail) ReadOutline(q *web.Call, h quarantine.Held) (*outline.Outline, error) {
 	if !h.IsStored() || !m.Reads(h.Rcpt) {
 		return nil, nil

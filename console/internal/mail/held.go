@@ -143,8 +143,11 @@ func (p *HeldPage) findOnly(q *web.Call) string {
 // A HeldMessage is one held message, copy or waiting message.
 type HeldMessage struct {
 	quarantine.Held
-	// Text and Attachments are there for those who may read a stored message.
+	// These are there for those who may read a stored message. Unsorted means that it cannot be opened now, so that Text
+	// is the one for the search, with hidden text in it.
 	Text        string          `json:"text,omitempty"`
+	HiddenText  string          `json:"hidden_text,omitempty"`
+	Unsorted    bool            `json:"text_unsorted,omitempty"`
 	Attachments []string        `json:"attachments,omitempty"`
 	Shelf       *heldmail.Shelf `json:"-"`
 	// Panel and Outline are on the page of staff. Unopened says why a message that they may read has no Outline.
@@ -163,10 +166,14 @@ func (c *Pages) showHeld(q *web.Call) (any, error) {
 	if m.Text, m.Attachments, err = c.held.MailFor(q.Who).Read(q, held); err != nil {
 		return nil, err
 	}
+	read, err := c.held.MailFor(q.Who).ReadOutline(q, held)
+	if m.Unsorted = err != nil; read != nil {
+		m.Text, m.HiddenText = read.Text, read.Hidden
+	}
 	if !wantsTable(q) {
 		return m, nil
 	}
-	if m.Outline, err = c.held.MailFor(q.Who).ReadOutline(q, held); err != nil {
+	if m.Outline = read; err != nil {
 		m.Unopened = c.log.FailureOf(err)
 	}
 	if s == heldmail.HeldShelf {

@@ -10,8 +10,8 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
+	"sluice/internal/mail/bodytext"
 	"sluice/internal/ui/language"
-	"sluice/internal/vault"
 	"sluice/quarantine"
 	"sluice/tracking"
 )
@@ -115,14 +115,18 @@ func (v *view) KeepsCopies(mailbox string) bool {
 // File returns the path of the message as a file.
 func (m *HeldMessage) File() string { return m.Shelf.MessagePath(m.Held, "/message") }
 
-// IsCut reports whether the message may have more text than the vault has of it.
-func (m *HeldMessage) IsCut() bool { return len(m.Text) > vault.MaxText-4 } // it ends with a whole character
+// IsCut reports whether the message may have more text than is shown.
+func (m *HeldMessage) IsCut() bool { return len(m.Text) > bodytext.Max-4 } // it ends with a whole character
 
-// Lines returns the text without the characters that could reorder or hide a part of it, and with at most one
+// Lines and HiddenLines return the texts for the page.
+func (m *HeldMessage) Lines() string       { return cleanLines(m.Text) }
+func (m *HeldMessage) HiddenLines() string { return cleanLines(m.HiddenText) }
+
+// cleanLines returns a text without the characters that could reorder or hide a part of it, and with at most one
 // empty line in a row.
-func (m *HeldMessage) Lines() string {
+func cleanLines(text string) string {
 	var lines []string
-	for line := range strings.Lines(strings.ToValidUTF8(m.Text, "\uFFFD")) {
+	for line := range strings.Lines(strings.ToValidUTF8(text, "\uFFFD")) {
 		line = strings.TrimRightFunc(strings.Map(func(r rune) rune {
 			if unicode.IsControl(r) && r != '\t' || unicode.Is(unicode.Bidi_Control, r) {
 				return -1
