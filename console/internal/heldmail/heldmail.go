@@ -132,6 +132,16 @@ func (m Mail) getFrom(ctx context.Context, s *Shelf, address, id string) (held q
 	return held, heldError(err)
 }
 
+// FindSubject returns the subject of a stored message, or "" if it is gone or not the person's to see. known is false if
+// the vault does not answer. Like a list, it leaves no record.
+func (m Mail) FindSubject(ctx context.Context, s *Shelf, address, id string) (subject string, known bool) {
+	h, err := m.getFrom(ctx, s, address, id)
+	if err != nil {
+		return "", m.c.log.FailureOf(err).Status < http.StatusInternalServerError
+	}
+	return web.Plain(h.Subject), true
+}
+
 // getStray returns a stray that the person may have. The error may be quarantine.ErrGone.
 func (m Mail) getStray(ctx context.Context, s *Shelf, id string) (quarantine.Held, error) {
 	address, standing, err := m.place(ctx, id)

@@ -113,6 +113,15 @@ func (v *View) speak(page string) {
 	q.Writer.Header().Set("Vary", "Accept-Language, Cookie")
 }
 
+// LanguageOf returns the language in which a visitor who is signed in gets a translated page.
+func (c *Sessions) LanguageOf(q *Call) *language.Language {
+	l := c.LanguageFor(q.Request, ReaderOf(q, nil))
+	if q.Who.Highest() >= Helpdesk {
+		return forStaff(l)
+	}
+	return l
+}
+
 // forStaff returns a language as operators, admins and the helpdesk get it.
 func forStaff(l *language.Language) *language.Language {
 	if l == language.English {

@@ -250,12 +250,15 @@ func (v *View) Zone() string { return v.Now.Location().String() }
 func (v *View) ErasePath(mailbox string) string { return OwnerPath("/vault", mailbox) }
 
 // OwnerName returns an owner's name for people.
-func (v *View) OwnerName(owner string) string {
+func (v *View) OwnerName(owner string) string { return v.server.setup.NameOwner(owner) }
+
+// NameOwner is View.OwnerName for handlers.
+func (c *Setup) NameOwner(owner string) string {
 	if owner == policy.Everybody {
 		return "everybody"
 	}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		return TitleOf(v.server.setup.Tenant(name))
+		return TitleOf(c.Tenant(name))
 	}
 	return owner
 }
