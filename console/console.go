@@ -55,7 +55,7 @@ func (c *Console) connect() {
 	reported := reports.New(c.core)
 	c.held = heldmail.New(c.core, reported)
 	c.signin, c.status = signin.New(c.core), status.New(c.core)
-	c.settings, c.mail = settings.New(c.core, reported), mail.New(c.core, reported, c.held)
+	c.settings, c.mail = settings.New(c.core, reported, c.held), mail.New(c.core, reported, c.held)
 	c.tenants = tenants.New(c.core, c.settings)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,

@@ -192,4 +192,7 @@ func (w *world) reset() {
 			w.t.Fatal(err)
 		}
 	}
+	if w.afterReset != nil {
+		w.afterReset()
+	}
 }

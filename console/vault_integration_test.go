@@ -3,10 +3,12 @@
 package console
 
 import (
+	"context"
 	"testing"
 
 	"github.com/chromedp/chromedp"
 
+	"sluice/internal/filter/reported"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/vault"
 	"sluice/quarantine"
@@ -56,4 +58,25 @@ func TestRestoreGoesOnInChromium(t *testing.T) {
 	if len(w.got) != 101 {
 		t.Errorf("%d were delivered", len(w.got))
 	}
+}
+
+// TestPreviewAndSearchesInChromium looks at hidden text, and at Reports and Changes with subjects.
+func TestPreviewAndSearchesInChromium(t *testing.T) {
+	w := newStocked(t)
+	w.fill()
+	w.content = withDecoy
+	path, admin := "/quarantine/"+w.put(vault.Held, ann, "Your prize"), visitors['a']
+	w.afterReset = func() {
+		w.addChanges()
+		w.site.reports.Put(&reported.Record{ID: "concert", Time: w.now(), Who: ann, Tenant: "school", Message: concertID, Author: "photos@vogt.test"})
+	}
+	open := func(ctx context.Context, _ string) {
+		see[int](t, ctx, `document.querySelector(".unseen")?.setAttribute("open", ""); 0`)
+		for _, v := range violations(t, ctx, string(smtptest.NeedPeerFile(t, "/opt/axe-core/axe.min.js"))) {
+			t.Error(v)
+		}
+	}
+	all := func(string, int64) bool { return true }
+	w.lookAt(t, []screen{{"preview", "user", ann, path, ""}, {"preview-de", "user", ann, path + "?language=de", ""}}, all, open)
+	w.lookAt(t, []screen{{"reports-found", "user", admin, "/reports?q=ann", ""}, {"changes-found", "user", admin, "/changes?q=school", ""}}, all)
 }

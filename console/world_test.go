@@ -39,6 +39,7 @@ type world struct {
 	log  *strings.Builder
 
 	browserLanguage string // replaces what Chromium asks for
+	afterReset      func() // adds to what reset has made; may be nil
 
 	mu      sync.Mutex // guards the rest
 	sent    map[string]string

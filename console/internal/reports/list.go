@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -33,6 +34,8 @@ type Row struct {
 	Effect   string    `json:"effect"` // see effectOf
 	Hits     int       `json:"hits"`
 	MayUndo  bool      `json:"may_undo"`
+	// Subject is that of Message, if the history has it for the visitor. Only the list and a report's page look it up.
+	Subject string `json:"subject,omitempty"`
 
 	Does      string `json:"-"` // Effect as a sentence
 	MayReject bool   `json:"-"`
@@ -99,6 +102,8 @@ type List struct {
 	Next    string `json:"next"`
 	// Incomplete means that some may be missing, as Redis or the stores do not answer.
 	Incomplete bool `json:"incomplete"`
+
+	search string // as it was typed
 }
 
 // ListLimit is the number of reports on a page.
@@ -125,24 +130,38 @@ func (c *Pages) listReports(q *web.Call) (any, error) {
 }
 
 func (c *Pages) reportsBefore(q *web.Call, before *reported.Record) *List {
-	list, desk := &List{Reports: []Row{}}, c.site.ReportDesk()
+	list, desk := &List{Reports: []Row{}, search: q.URL.Query().Get("q")}, c.site.ReportDesk()
 	if desk == nil {
 		return list
 	}
 	list.Incomplete = desk.CheckRead(q.Context()) != nil
-	found := desk.List(ScopeOf(q.Who), before, ListLimit+1)
-	if len(found) > ListLimit {
-		last := found[ListLimit-1]
-		found, list.Next = found[:ListLimit], fmt.Sprintf("%d-%s", last.Time.UnixMicro(), last.ID)
+	sieve := c.setup.SieveOf(q)
+	read := func(after *titledReport, most int) []titledReport {
+		if after != nil {
+			before = after.Record
+		}
+		all, whole := c.addSubjects(q, desk.List(ScopeOf(q.Who), before, most)...)
+		list.Incomplete = list.Incomplete || !whole && len(sieve.Words) > 0
+		return all
+	}
+	found, last := web.Sift(sieve, ListLimit, read, func(r *titledReport) []string { return r.listTexts(sieve.Words) })
+	if last != nil {
+		list.Next = fmt.Sprintf("%d-%s", last.Time.UnixMicro(), last.ID)
 	}
 	for _, r := range found {
-		list.Reports = append(list.Reports, c.RowOf(q.Who, r))
+		list.Reports = append(list.Reports, c.rowWithSubject(q.Who, r))
 	}
 	return list
 }
 
 // OlderReports is Older, also on the page that answers an undo.
-func (l *List) OlderReports() string { return web.ReportsPath + "?next=" + l.Next }
+func (l *List) OlderReports() string {
+	fields := url.Values{"next": {l.Next}}
+	if l.search != "" {
+		fields.Set("q", l.search)
+	}
+	return web.ReportsPath + "?" + fields.Encode()
+}
 
 var (
 	ErrNoSuchReport  = &web.Failure{Status: http.StatusNotFound, Text: "There is no such report. It may have been undone, or be older than 30 days."}
@@ -174,7 +193,8 @@ func (c *Pages) showOneReport(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := &reportDetails{Row: c.RowOf(q.Who, r), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.setup.Now().Add(reported.Life)}
+	titled, _ := c.addSubjects(q, r)
+	page := &reportDetails{Row: c.rowWithSubject(q.Who, titled[0]), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.setup.Now().Add(reported.Life)}
 	if q.Who.All {
 		page.Appeals = c.ListAppeals(r, "")
 	}

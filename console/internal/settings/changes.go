@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/factor"
@@ -15,7 +14,6 @@ import (
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/backend"
-	"sluice/internal/ui/language"
 	"sluice/internal/ui/lesson"
 	"sluice/policy"
 	"sluice/quarantine"
@@ -33,6 +31,8 @@ type change struct {
 	Name   string    `json:"name"`
 	Before string    `json:"before"` // "": the configuration file's value
 	After  string    `json:"after"`
+	// Subject is that of the message which the change is about, if it is kept and the visitor may see it.
+	Subject string `json:"subject,omitempty"`
 
 	MayUndo  bool `json:"-"`
 	Replaced bool `json:"-"` // by a later one
@@ -42,6 +42,8 @@ type change struct {
 type changePage struct {
 	Changes []change `json:"changes"`
 	Next    string   `json:"next"`
+	// Incomplete means that a search may have missed some, as their subjects cannot be looked up now.
+	Incomplete bool `json:"incomplete,omitempty"`
 
 	Saved *web.Note `json:"-"`
 }
@@ -57,30 +59,49 @@ func (c *Pages) listChanges(q *web.Call) (any, error) {
 			return nil, web.ErrNext
 		}
 	}
-	return c.changesBefore(q.Who, before), nil
+	return c.changesBefore(q, before), nil
 }
 
-func (c *Pages) changesBefore(p *web.Person, before time.Time) *changePage {
-	c = c.judgedBy(c.rights.WithMemo())
-	page := &changePage{Changes: []change{}}
-	for _, r := range c.findChanges(p, before) {
-		page.Next = r.Time.Format(time.RFC3339Nano)
-		page.Changes = append(page.Changes, change{r.Time, r.Who, r.Owner, r.Kind, c.nameOfBanned(p, r), r.Before, r.Value, r.Stands && c.mayUndo(p, r), !r.Stands && !web.IsAccess(r.Kind)})
+// changesBefore returns a page of the changes that the request searches for.
+func (c *Pages) changesBefore(q *web.Call, before time.Time) *changePage {
+	p, page, sieve := q.Who, &changePage{Changes: []change{}}, c.setup.SieveOf(q)
+	judge := c.judgedBy(c.rights.WithMemo()) // a memo is for one goroutine, so addSubjects does without
+	read := func(after *change, most int) (all []change) {
+		if after != nil {
+			before = after.Time
+		}
+		for _, r := range judge.findChanges(p, before, most) {
+			all = append(all, change{
+				Time: r.Time, Who: r.Who, Owner: r.Owner, Kind: r.Kind, Name: judge.nameOfBanned(p, r), Before: r.Before, After: r.Value,
+				MayUndo: r.Stands && judge.mayUndo(p, r), Replaced: !r.Stands && !web.IsAccess(r.Kind),
+			})
+		}
+		if !c.addSubjects(q.Context(), p, all) && len(sieve.Words) > 0 {
+			page.Incomplete = true
+		}
+		return all
 	}
-	if len(page.Changes) < changeLimit {
-		page.Next = ""
+	l := c.sessions.LanguageOf(q)
+	found, last := web.Sift(sieve, changeLimit, read, func(one *change) []string {
+		return []string{
+			l.Text(one.Word()), one.Entry(), one.Describe(l), one.Subject,
+			web.NameAuthor(one.Who), one.Owner, c.setup.NameOwner(one.Owner), one.Kind, one.Name,
+		}
+	})
+	if page.Changes = append(page.Changes, found...); last != nil {
+		page.Next = last.Time.Format(time.RFC3339Nano)
 	}
 	return page
 }
 
 // findChanges returns the records for a page. They include the time in which p had an address that she has given up.
-func (c *Pages) findChanges(p *web.Person, before time.Time) []settings.Record {
-	found := c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: changeLimit, Present: !p.All, Within: c.rights.ReachOf(p)})
+func (c *Pages) findChanges(p *web.Person, before time.Time, most int) []settings.Record {
+	found := c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: most, Present: !p.All, Within: c.rights.ReachOf(p)})
 	if p.All {
 		return found
 	}
 	for old, rename := range tenure.ListGivenUp(c.setup.Tenures(), tenure.ListOwn(c.setup.Tenures(), p.Mailbox, p.Addresses)) {
-		f := settings.Filter{Owner: func(owner string) bool { return owner == old }, Before: before, Limit: changeLimit, Within: []string{policy.DomainOf(old)}}
+		f := settings.Filter{Owner: func(owner string) bool { return owner == old }, Before: before, Limit: most, Within: []string{policy.DomainOf(old)}}
 		if end := tenure.Time(rename.End.Since); before.IsZero() || end.Before(before) {
 			f.Before = end
 		}
@@ -91,7 +112,7 @@ func (c *Pages) findChanges(p *web.Person, before time.Time) []settings.Record {
 		}
 		slices.SortStableFunc(found, func(a, b settings.Record) int { return b.Time.Compare(a.Time) })
 	}
-	return found[:min(len(found), changeLimit)]
+	return found[:min(len(found), most)]
 }
 
 // sees returns a function that reports whether p may see the changes of an owner. Nil means all.
@@ -130,7 +151,7 @@ func (c *Pages) undo(q *web.Call) (any, error) {
 	if err := c.gate.Save(q, []settings.Change{{Owner: r.Owner, Kind: r.Kind, Name: r.Name, Value: r.Before}}); err != nil {
 		return nil, err
 	}
-	page := c.changesBefore(q.Who, time.Time{})
+	page := c.changesBefore(q, time.Time{})
 	if r.Kind == banlist.Setting || ruleset.IsKind(r.Kind) { // the text of a note is translated, and a phrase must not be
 		r.Name, r.Kind = "", ""
 	}
@@ -216,11 +237,6 @@ func (c change) Word() string {
 	return strings.ReplaceAll(words, "%s", cmp.Or(thresholdWords[c.Name], web.Plain(c.Name)))
 }
 
-// Values reports whether to show the values before and after.
-func (c change) Values() bool {
-	return kindWords[c.Kind].values && (c.Kind != settings.Alias || c.After != "")
-}
-
 // accessed returns what a record of access is about. If the mailbox has too many, that is not its name.
 func (c change) accessed() string {
 	if c.After != "yes" {
@@ -234,13 +250,8 @@ func (c change) MessagePath() string {
 	if c.Kind == backend.RejectionKind {
 		return c.rejectionPath()
 	}
-	if c.Kind != settings.Read && c.Kind != settings.Download && c.Kind != settings.Restore || !web.IsMailbox(c.Owner) {
-		return ""
-	}
-	for _, s := range []*heldmail.Shelf{heldmail.HeldShelf, heldmail.CopyShelf, heldmail.WaitingShelf} {
-		if strings.HasPrefix(c.accessed(), string(s.Kind)+"_") { // as the vault's ids begin
-			return s.Link(quarantine.Held{ID: c.accessed(), Rcpt: c.Owner})
-		}
+	if r := c.findMessage(); r.shelf != nil && web.IsAccess(c.Kind) {
+		return r.shelf.Link(quarantine.Held{ID: r.id, Rcpt: r.mailbox})
 	}
 	return ""
 }
@@ -248,7 +259,7 @@ func (c change) MessagePath() string {
 // rejectionPath returns the page of what a change about a rejection names, or "" if there is none.
 func (c change) rejectionPath() string {
 	switch {
-	case strings.Contains(c.Name, "."):
+	case c.findMessage().id != "":
 		return "/mail/" + c.Name
 	case c.After == "yes":
 		return web.ReportsPath + "/" + c.Name
@@ -258,15 +269,4 @@ func (c change) rejectionPath() string {
 
 func (v *view) ChangeDays(c []change) []web.Day[change] {
 	return web.ByDay(v.View, c, func(c change) time.Time { return c.Time })
-}
-
-// ValueOf returns the value of a change for people.
-func (v *view) ValueOf(kind, value string) string {
-	if l := language.Named(value); kind == settings.Language && l != nil {
-		return l.Name
-	}
-	if kind == settings.Sensitivity && v.Language().Code != language.English.Code {
-		return v.Language().Text(language.Capitalise(value))
-	}
-	return value
 }

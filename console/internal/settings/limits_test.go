@@ -21,7 +21,7 @@ func (fullBook) Of(_, kind string) (all []settings.Record) {
 }
 
 func TestListsHaveALimit(t *testing.T) {
-	c := New(web.NewCore(&web.Config{Book: fullBook{}}, nil), nil)
+	c := New(web.NewCore(&web.Config{Book: fullBook{}}, nil), nil, nil)
 	two := web.Listing{Allow: []string{"a.test", "b.test"}}
 	if c.checkRoom("school.test", &listRequest{Add: two}) == nil {
 		t.Error("the lists grow beyond their limit")

@@ -3,6 +3,7 @@ package settings
 import (
 	"embed"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
@@ -21,13 +22,14 @@ type Pages struct {
 	Book        web.Records
 	Mail        web.Mail
 	reports     *reports.Pages
+	held        *heldmail.Pages
 }
 
 // New returns the pages.
-func New(from *web.Core, reportPages *reports.Pages) *Pages {
+func New(from *web.Core, reportPages *reports.Pages, held *heldmail.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
-		Site: from.Config.Site, site: from.Backend, quarantines: from.Quarantines, Book: from.Config.Book, Mail: from.Config.Mail, reports: reportPages,
+		Site: from.Config.Site, site: from.Backend, quarantines: from.Quarantines, Book: from.Config.Book, Mail: from.Config.Mail, reports: reportPages, held: held,
 	}
 }
 
