@@ -60,6 +60,10 @@ type Record struct {
 	Forwarded bool   // outgoing mail has our trace fields, so it has come in before
 	Origin    string // the id in the latest of them; foreign text
 
+	// These are set for deliveries from the vault.
+	ReleaseOf string    // the id under which it took the message, if a person has released that
+	Given     wire.Path // the recipient as the sender named it
+
 	// Hold, HeaderFrom and Subject are set if the message is held or quarantined for a recipient,
 	// or was delivered because a person had released it.
 	// Hold is the key by which it can be released (policy.HoldKey). The others are fields as a

@@ -40,8 +40,10 @@ type Sending struct {
 	Anywhere bool
 	// Released tells the log that a person has released the message.
 	Released bool
-	// Waited tells the log the id under which the message was spooled. Empty: it was not.
+	// Waited tells the log the id under which the message was spooled or, with Released, held. Empty: it was not.
 	Waited string
+	// Given, with Waited, is the recipient as the sender named it then.
+	Given wire.Path
 	// Note is for Destinations, which get it in their Parcel.
 	Note any
 
@@ -144,7 +146,9 @@ func (m *Sending) report(tx *transaction) {
 
 // describe records no key for a release: the vault lists the message, and can erase it.
 func (m *Sending) describe(tx *transaction, r *Record) {
-	if m.Waited != "" {
+	if r.Given = m.Given; m.Released {
+		r.ReleaseOf = m.Waited
+	} else if m.Waited != "" {
 		r.Findings = append(r.Findings, policy.Finding{Module: "spool", Rule: RuleWaited, Detail: m.Waited})
 	}
 	if tx.out != nil {

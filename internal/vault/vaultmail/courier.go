@@ -116,9 +116,9 @@ var errNotDelivered = errors.New("not delivered")
 
 // sendOnce sends an entry under a claim. It gets a copy, like any delivered mail.
 func (c *Courier) sendOnce(ctx context.Context, e vault.Entry, m stream.Sending) (r wire.Reply, err error) {
-	m.Released, m.Note = e.Shelf == vault.Held, &e.Card
-	if e.Shelf == vault.Waiting {
-		m.Waited = e.Card.Tracking
+	m.Released, m.Waited, m.Note = e.Shelf == vault.Held, e.Card.Tracking, &e.Card
+	if given, err := wire.ParseRcpt([]byte("TO:<"+cmp.Or(e.Card.Envelope.Given, e.Card.Envelope.To)+">"), wire.SMTPUTF8); err == nil {
+		m.Given = given.To
 	}
 	ours := ""
 	if word := c.Policy().ReleaseWord(cmp.Or(c.Policy().Scope(mailboxOf(m.To[0].To)).Tenant, e.Card.Tenant)); m.Released && word != "" {
