@@ -37,6 +37,7 @@ func (t *Tracker) Record(rec *stream.Record) {
 	s := t.spaces.Get().(*trackingSpace)
 	defer t.spaces.Put(s)
 	s.fill(rec, t.hashed)
+	s.outcome.Content = t.ring.HashContent(rec.Sum)
 	t.ring.Add(&s.outcome)
 }
 
@@ -74,6 +75,7 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		Verdict: string(rec.Verdict), Rule: rec.Rule, Score: rec.Score, Threshold: rec.Threshold, Tagged: rec.Tagged, Findings: findings, About: about,
 		Code: rec.Code, Enhanced: rec.Enhanced, Server: rec.Upstream, Reply: rec.Reply,
 		Hold: rec.Hold, HeaderFrom: rec.HeaderFrom, Subject: rec.Subject, Auth: tracking.Auth(rec.Auth),
+		Duplicate: rec.Duplicate, ReleaseOf: rec.ReleaseOf, Given: s.address(rec.Given),
 	}
 	addForecast(&s.outcome, rec)
 	if rec.Route == policy.OutgoingRoute { // a recipient's tenant does not learn the name of another's client

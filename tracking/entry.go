@@ -20,7 +20,7 @@ import (
 //	peer (length, bytes), HELO, reverse-path, size, score, threshold, code
 //	number of recipients; of each: address, tenant, code, verdict, rule, score, weight
 //	reply
-//	number of findings; of each: module, rule, score, detail, file; the last may stand for more (about.go, subject.go, outgoing.go, author.go)
+//	number of findings; of each: module, rule, score, detail, file; the last may stand for more (attempt.go, about.go, subject.go, outgoing.go, author.go)
 //	with entryHeld: hold, author, subject
 const (
 	entryNamed = 1 << iota // the id does not have our format
@@ -119,6 +119,9 @@ func (p *encoder) write(o *Outcome) {
 	if needsSubject(o) {
 		n++
 	}
+	if needsAttempt(o) {
+		n++
+	}
 	p.number(uint64(n))
 	for i := range findings {
 		f := &findings[i]
@@ -127,6 +130,9 @@ func (p *encoder) write(o *Outcome) {
 		p.score(f.Score)
 		p.text(f.Detail)
 		p.text(f.File)
+	}
+	if needsAttempt(o) {
+		p.attempt(o)
 	}
 	p.about(o, len(findings), len(to))
 	if needsSubject(o) {
@@ -235,6 +241,17 @@ func (r *decoder) head() bool {
 	return !r.bad
 }
 
+// isJudged reports whether Query.Judged finds an entry whose time was read. It decodes no more than it must.
+func (r *decoder) isJudged() bool {
+	if !r.head() {
+		return false
+	}
+	for range 3 { // peer, HELO and reverse-path
+		r.take(r.number())
+	}
+	return r.number() > 0 && r.Ending() != Waiting
+}
+
 // body decodes the rest.
 func (r *decoder) body() bool {
 	o := &r.Outcome
@@ -256,6 +273,7 @@ func (r *decoder) body() bool {
 	o.takeRelay()
 	o.takeSubject()
 	o.takeAbout()
+	o.takeAttempt()
 	o.Hold, o.HeaderFrom = "", ""
 	if r.flags&entryHeld != 0 {
 		o.Hold, o.HeaderFrom, o.Subject = r.text(), r.text(), r.text()

@@ -44,9 +44,9 @@ type Log struct {
 // A Result is one page of search results.
 type Result struct {
 	Mail []Outcome // the newest first
-	// Counts is the number of outcomes by Ending, regardless of Query.Verdict, Shadow, Would and Shown. Each
-	// pod counts the attempts of a held message once, and so do the stores. Nil unless Query.Count
-	// was set.
+	// Counts is the number of outcomes by Ending, regardless of Query.Verdict, Shadow, Would and Shown. Without
+	// Query.Attempts, each pod counts the attempts of a held message once, and so do the stores. Nil unless
+	// Query.Count was set.
 	Counts map[Ending]int
 	// Shadowed is how many of those Query.Shadow finds. Pods of earlier versions do not count them.
 	Shadowed int
@@ -186,7 +186,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	if q.Subject != "" && len(q.Words)+len(q.Addresses) == 0 {
 		q.Words = []string{noWord}
 	}
-	m, err := newMatcher(&q, l.ring.config.hashers())
+	m, err := newSearch(&q, &l.ring.config)
 	if err != nil {
 		return Result{}, err
 	}
@@ -196,6 +196,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	}
 	found := page{limit: m.limit, asked: m}
 	var searched []int64
+	var steps [][]byte
 	repeated := map[string]int64{}
 	remembered := int64(0) // since when all pods remember
 	for name, body := range l.ask(ctx, searchCall, q, l.answerSearch) {
@@ -209,6 +210,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 		maps.Copy(repeated, a.Repeated)
 		if q.Count && (a.Forecasts != nil || q.MinScore == nil && q.MaxScore == nil) { // earlier versions count all scores
 			result.addCounts(&a)
+			steps = append(steps, a.Steps)
 		}
 		result.Uncounted = result.Uncounted || q.Count && a.Forecasts == nil
 	}
@@ -217,6 +219,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 		if m.keys = l.archive.findKeys(m); q.Count {
 			stored, whole := l.archive.count(ctx, m, result.CountedSince, searched, &l.ring.config)
 			result.addCounts(stored)
+			steps = append(steps, stored.Steps)
 			result.Uncounted, m.count = result.Uncounted || !whole, false
 		}
 		silent, unfinished := l.archive.search(ctx, m, &found, searched, &l.ring.config)
@@ -227,6 +230,13 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 		result.Unfinished = result.Unfinished || *found.floor == position{at: found.depthEnd}
 	}
 	result.Mail, result.Next = found.mail, found.next()
+	if result.countOnce(steps); q.Attempts {
+		for i := range result.Mail {
+			result.Mail[i].Steps = m.stepper.appendSteps(nil, &result.Mail[i], found.positions[i].id)
+		}
+		// Pods of earlier versions ignore Envelopes.
+		result.Mail = slices.DeleteFunc(result.Mail, func(o Outcome) bool { return !m.hasEnvelope(o.Steps) })
+	}
 	for i := range result.Mail {
 		if at, ok := repeated[result.Mail[i].ID]; ok {
 			result.Mail[i].Repeated = time.UnixMilli(at)

@@ -37,6 +37,9 @@ type matcher struct {
 	least, most  *float64 // scores
 	series       series   // where to search
 	count        bool
+	judged       bool
+	stepper      *stepper // nil unless Query.Attempts is set
+	envelopes    map[uint64]bool
 	broad        bool // only the owners, and perhaps a verdict, are given
 	// needles make it unnecessary to decode most entries: an entry can match only if it contains
 	// at least one of each group.
@@ -118,6 +121,22 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 	return m, nil
 }
 
+// newSearch is newMatcher for a search in the outcomes of a Ring with the configuration c.
+func newSearch(q *Query, c *Config) (*matcher, error) {
+	m, err := newMatcher(q, c.hashers())
+	if err != nil {
+		return nil, err
+	}
+	if q.Attempts {
+		m.stepper, m.envelopes = &stepper{hashes: c.writers()}, map[uint64]bool{}
+		for _, e := range q.Envelopes {
+			m.envelopes[e] = true
+		}
+	}
+	m.judged, m.broad = q.Judged, m.broad && !q.Judged && len(m.envelopes) == 0
+	return m, nil
+}
+
 // parseNetwork parses a network, or an IP address as the network that has no other.
 func parseNetwork(word string) (netip.Prefix, bool) {
 	if a, err := netip.ParseAddr(word); err == nil {
@@ -185,6 +204,7 @@ func (o *Outcome) trim() {
 	o.Hold, o.HeaderFrom, o.Subject, o.Author, o.Proof = "", "", "", "", 0
 	o.Code, o.Enhanced, o.Size = o.To[0].Code, "", 0
 	o.Delayed, o.Stalled, o.Auth = false, false, Auth{}
+	o.Content, o.Duplicate, o.ReleaseOf, o.Given = 0, false, "", ""
 	o.Score, o.Threshold, o.Tagged, o.Findings, o.About = 0, 0, false, o.Findings[:0], nil
 }
 

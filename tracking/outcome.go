@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"sluice/internal/mail/retries"
 	"sluice/policy"
 )
 
@@ -46,6 +47,14 @@ type Outcome struct {
 	Reply    string // the server's reply to the end of data, code included
 
 	Relay Relay // zero unless IsOutgoing
+
+	// Content is the same at each attempt that has brought the whole message (Ring.HashContent); 0: not known.
+	Content   uint32 `json:"-"`
+	Duplicate bool   `json:"-"` // it had been delivered before
+	ReleaseOf string `json:"-"` // the id under which the vault took the message that this attempt releases
+	Given     string `json:"-"` // of a delivery from the vault: its recipient as the sender named it, before aliases
+	// Steps has an element for each of To if Query.Attempts is set. It is not stored.
+	Steps []retries.Step `json:"-"`
 
 	// Hold identifies a message that a person can release. It is the same at each attempt
 	// (policy.HoldKey). Only held mail has these three fields, also when it is delivered after its

@@ -47,6 +47,8 @@ type answer struct {
 	Forwarded int `json:",omitempty"`
 	// CountedSince and SearchedSince are the times at which Query.Depth has ended the counts and Found, or 0.
 	CountedSince, SearchedSince int64 `json:",omitempty"`
+	// Steps has the retries.Step of what was counted, in the form of encoding/binary. Another form needs another name.
+	Steps []byte `json:",omitempty"`
 }
 
 // A page combines what all pods and stores have found.

@@ -51,6 +51,12 @@ type Query struct {
 	Shown []Ending `json:",omitempty"`
 	// MinScore and MaxScore bound Outcome.Score; both count. Nil: no bound.
 	MinScore, MaxScore *float64 `json:",omitempty"`
+	// Judged restricts the search to mail whose content has come, and that is not Waiting. Pods of earlier versions ignore it.
+	Judged bool `json:",omitempty"`
+	// Attempts requests Outcome.Steps, and that Result.Counts and Result.Shown count the attempts of a message once.
+	Attempts bool `json:",omitempty"`
+	// Envelopes, with Attempts, restricts the search to mail that has one of these in its steps.
+	Envelopes []uint64 `json:",omitempty"`
 	// Since and Until bound Outcome.Time; Until is exclusive. Zero: no bound.
 	Since, Until time.Time
 

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"slices"
 	"sync"
 	"time"
@@ -15,7 +16,7 @@ import (
 // A Config is the configuration of a Ring. The zero value has sensible defaults.
 type Config struct {
 	// Memory bounds the outcomes, in bytes: at least 2 MiB. It is allocated as needed. Zero
-	// means 64 MiB, room for some 350,000 outcomes. A Log with an Archive uses up to as much
+	// means 64 MiB, room for some 330,000 outcomes. A Log with an Archive uses up to as much
 	// again for held mail that it has read from the stores.
 	Memory int
 	// Keep is how long outcomes are remembered. Zero means 30 days.
@@ -47,6 +48,17 @@ func (c *Config) hashers() []*hasher {
 	return newHashers(slices.CompactFunc(append([][]byte{c.Key}, c.MoreKeys...), bytes.Equal)...)
 }
 
+// writers returns the hashers with which addresses are stored: none unless Hashed.
+func (c *Config) writers() []*hasher {
+	switch {
+	case !c.Hashed:
+		return nil
+	case len(c.MoreKeys) > 0 && !bytes.Equal(c.MoreKeys[0], c.Key):
+		return newHashers(c.Key, c.MoreKeys[0])
+	}
+	return newHashers(c.Key)
+}
+
 // A Ring has this pod's outcomes. Its methods may be called at any time, by any goroutine.
 type Ring struct {
 	config Config
@@ -54,6 +66,8 @@ type Ring struct {
 	series series
 	held   *Ring        // has held mail once more (held.go); nil in that Ring itself
 	edits  sealed.Edits // see Log.edits
+
+	contentKey [sha256.Size]byte // of HashContent
 
 	mu     sync.Mutex // guards the rest
 	active encoder
@@ -84,12 +98,12 @@ func New(c Config) *Ring {
 		rand.Read(c.Key) // never fails (crypto/rand)
 	}
 	r := &Ring{config: c, sealed: make(chan struct{}, 1), since: c.Now().UnixMilli()}
-	if c.Hashed {
-		r.active.hashes = newHashers(c.Key)
-		if len(c.MoreKeys) > 0 && !bytes.Equal(c.MoreKeys[0], c.Key) {
-			r.active.hashes = newHashers(c.Key, c.MoreKeys[0])
-		}
+	r.active.hashes = c.writers()
+	lasting := c.Key
+	if len(c.MoreKeys) > 0 {
+		lasting = c.MoreKeys[0] // Key may change at a restart
 	}
+	r.contentKey = sha256.Sum256(append([]byte("content "), lasting...))
 	c.Memory = max(c.Memory/heldShare, 2*segmentSize)
 	r.held = &Ring{config: c, sealed: make(chan struct{}, 1), series: heldMail, since: r.since, attempts: attempts{}, repeats: map[uint64]repeat{}}
 	return r
@@ -228,13 +242,14 @@ func (r *Ring) segments() (all []segment, since int64) {
 }
 
 func (r *Ring) search(ctx context.Context, q *Query) (*answer, error) {
-	m, err := newMatcher(q, r.config.hashers())
+	m, err := newSearch(q, &r.config)
 	if err != nil {
 		return nil, err
 	}
 	all, since := r.of(m.series).segments()
 	m.since = max(m.since, r.config.oldest())
 	f := newFinder(m)
+	f.isRemembered = true
 	for i := range all {
 		if err := f.find(ctx, &all[i]); err != nil {
 			return nil, err

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"slices"
 	"strconv"
 	"strings"
 
+	"sluice/internal/mail/retries"
 	"sluice/internal/parse/casefold"
 )
 
@@ -49,8 +51,11 @@ type finder struct {
 	seen       map[position]bool // nil: outcomes that two segments have are counted twice
 	serials    []int64           // of the segments that were searched
 	held       map[string]bool   // keys of the held messages that were counted
+	steps      []retries.Step    // of the outcomes that were counted
 	entries    [][]byte
 	lower      []byte // an entry in lower case
+
+	isRemembered bool // the segments are in memory
 }
 
 // find searches a segment. Segments may come in any order; the newest first is fastest.
@@ -66,11 +71,23 @@ func (f *finder) find(ctx context.Context, s *segment) error {
 	r := newDecoder(s)
 	words := f.inEntries(r.words)
 	for _, e := range slices.Backward(f.entries) {
-		if r.time(e) && r.at >= f.since && r.at < f.until && f.needs(r.at, r.at) && f.noteDepth(r, e) && f.possible(e, words) {
+		if r.time(e) && r.at >= f.since && r.at < f.until && f.needs(r.at, r.at) && f.looksAt(r, e) && f.possible(e, words) {
 			f.inspect(r)
 		}
 	}
 	return nil
+}
+
+// looksAt is noteDepth, and also reports false for what Query.Judged leaves out. That takes no depth in memory, where
+// it costs next to nothing. Stores have to be read for it.
+func (f *finder) looksAt(r *decoder, entry []byte) bool {
+	if f.judged && !(r.isJudged() && r.time(entry)) {
+		if !f.isRemembered && r.time(entry) {
+			f.noteDepth(r, entry)
+		}
+		return false
+	}
+	return f.noteDepth(r, entry)
 }
 
 // possible reports whether an entry can match, without decoding it.
@@ -121,7 +138,7 @@ func (f *finder) inspect(r *decoder) {
 			return
 		}
 		// Only the body shows a forecast, and that mail was forwarded.
-		needsBody := o.Verdict == "delivered" && (f.asksForecast() || f.count && o.Rule != "") || f.count && o.IsOutgoing()
+		needsBody := o.Verdict == "delivered" && (f.asksForecast() || f.count && o.Rule != "") || f.count && o.IsOutgoing() || counts && f.takesSteps()
 		if theirs && r.flags&entryHeld == 0 && !needsBody && (!f.wanted(o) || !f.onPage(r.at, r.at)) { // most entries are only counted
 			if counts {
 				f.add(o)
@@ -136,7 +153,18 @@ func (f *finder) inspect(r *decoder) {
 	if f.hideErased(o); !f.match(o) || f.hold && o.Hold == "" {
 		return
 	}
-	if counts && f.first(o) {
+	before, keeps := len(f.steps), counts && f.takesSteps()
+	if keeps || len(f.envelopes) > 0 {
+		f.steps = f.stepper.appendSteps(f.steps, o, r.id)
+	}
+	matches := f.hasEnvelope(f.steps[before:])
+	if !keeps || !matches {
+		f.steps = f.steps[:before]
+	}
+	if !matches {
+		return
+	}
+	if counts && (keeps || f.first(o)) {
 		f.add(o)
 	}
 	if p := (position{r.at, r.id}); f.wanted(o) && f.fits(p) {
@@ -145,6 +173,9 @@ func (f *finder) inspect(r *decoder) {
 		f.truncate(f.limit + 1)
 	}
 }
+
+// takesSteps reports whether the steps of the next outcome that is counted go into the answer.
+func (f *finder) takesSteps() bool { return f.count && f.stepper != nil && len(f.steps) < maxSteps }
 
 // add counts an outcome.
 func (f *finder) add(o *Outcome) {
@@ -192,6 +223,7 @@ func (f *finder) fits(p position) bool {
 func (f *finder) answer() *answer {
 	a := &answer{Counts: f.counts, Shadowed: f.shadowed, Forecasts: &f.forecasts, Serials: f.serials, More: len(f.mail) > f.limit}
 	a.Forwarded, a.CountedSince, a.SearchedSince = f.forwarded, f.countDepth.end(), f.pageDepth.end()
+	a.Steps, _ = binary.Append(nil, binary.LittleEndian, f.steps) // a step has a fixed size
 	var e encoder
 	e.begin(segmentSize, 0)
 	for i := range f.mail[:min(len(f.mail), f.limit)] {
