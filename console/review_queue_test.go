@@ -11,8 +11,11 @@ import (
 	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
+	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
 	"sluice/settings"
+	"sluice/store"
+	"sluice/store/seal"
 	"sluice/tracking"
 )
 
@@ -138,5 +141,45 @@ func TestNoButtonOfTheQuarantineRejects(t *testing.T) {
 	w.as("operator", "").press("/quarantine", "do", "spam", "id", id+" "+ann)
 	if r := w.site.reports.FindReview(phishingID); r == nil || r.Neutral || r.Rejects() {
 		t.Errorf("%+v", r)
+	}
+}
+
+// Of 50,000 connections a day, most are refused at RCPT with scores like those of calls.
+func TestReviewCoversABusyWeek(t *testing.T) {
+	const days, aDay = 7, 50_000
+	w := newWorld(t)
+	w.keepReports()
+	end, bucket := w.now(), storetest.NewMemory("eu")
+	open := func() (*tracking.Ring, *tracking.Log) {
+		ring := tracking.New(tracking.Config{Now: w.now})
+		return ring, tracking.NewLog(ring, nil, &tracking.Archive{Stores: []store.Store{bucket}, Keys: seal.New([]byte("secret"))})
+	}
+	ring, remembered := open()
+	var closest []string
+	o := outcome(0, "", "", "bo@new.test", ann)
+	for n := range days * aDay {
+		o.ID, o.Time = fmt.Sprintf("4F4HGT%07d.1", n), end.Add(time.Duration(n-days*aDay)*(24*time.Hour/aDay))
+		o.Verdict, o.Size, o.Score, o.To[0].Code = "rejected", 0, 6, 550
+		if n%10 == 0 {
+			o.Verdict, o.Size, o.Score, o.To[0].Code = "delivered", 4000, float64(n/10%50)/10, 250
+		}
+		if n%aDay == 0 {
+			o.Score, closest = 5.9, append(closest, o.ID)
+		}
+		ring.Add(o)
+	}
+	if lost := remembered.HandOver(t.Context()); lost > 0 {
+		t.Fatalf("%d are not stored", lost)
+	}
+	_, restarted := open()
+	for place, history := range map[string]*tracking.Log{"memory": tracking.NewLog(ring, nil, nil), "store": restarted} {
+		w.setMail(history)
+		it, began := w.as("user", "it@school.test"), time.Now()
+		page := text(it.get(toReview))
+		t.Logf("from the %s: %v", place, time.Since(began))
+		wantTexts(t, page, []string{fmt.Sprintf(`id="unjudged">%d</span></b>`, (days+1)*mail.CallsADay)}, "This list goes back")
+		if file := text(it.get(toReview + "&format=csv")); slices.ContainsFunc(closest, func(id string) bool { return !strings.Contains(file, id) }) {
+			t.Errorf("from the %s, a day lacks its closest call", place)
+		}
 	}
 }

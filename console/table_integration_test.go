@@ -5,6 +5,7 @@ package console
 import (
 	"context"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -81,6 +82,22 @@ func TestKeysInChromium(t *testing.T) {
 	it.wantToReview(0)
 }
 
+func TestRecipientsAreWholeBesideAMessageInChromium(t *testing.T) {
+	w := newWorld(t)
+	w.fillDay()
+	const long = "annabel.featherstonehaugh-smith@school.test"
+	w.ring.Add(outcome(0, "4F4HGT0NQ0Y9A.1", "delivered", "bo@new.test", long))
+	w.serve()
+	ctx := browse(t)
+	for width, height := range map[int64]int64{1440: 900, 1280: 720} {
+		w.visit(t, ctx, width, height, "/mail?open=4F4HGT0NQ0Y9A.1")
+		whole := see[[]string](t, ctx, `[...document.querySelectorAll(".rows td:nth-child(7)")].map(c => c.offsetParent && c.scrollWidth <= c.clientWidth ? c.innerText : "")`)
+		if !slices.Contains(whole, long) || slices.Contains(whole, "") {
+			t.Errorf("at %d: %q", width, whole)
+		}
+	}
+}
+
 func TestTableWithoutScriptsInChromium(t *testing.T) {
 	w := newWorld(t)
 	w.fillDay()
@@ -106,9 +123,12 @@ func TestTablePagesInChromium(t *testing.T) {
 		w.fill()
 		w.fillDay()
 		key := w.putPhishing(odd)
+		tries := w.try("bo@new.test", 7, "greylisted", "deferred_by_server", "delivered")
 		all := []screen{
 			{"table-review" + name, "user", "help@school.test", toReview, ""},
 			{"table-open" + name, "operator", "", "/mail?open=" + phishingID, ""},
+			{"table-attempts" + name, "user", "it@school.test", "/mail?open=" + tries[2], ""},
+			{"story-attempts" + name, "user", ann, "/mail/" + tries[0], ""},
 			{"table-held" + name, "user", "it@school.test", "/quarantine?open=" + url.QueryEscape(key), ""},
 			{"table-read" + name, "user", "it@school.test", "/quarantine/" + strings.Replace(key, " ", "?rcpt=", 1), ""},
 		}

@@ -120,10 +120,25 @@ func TestTableSaysWhatItLeavesOut(t *testing.T) {
 	w.fillMany(2 * mail.TableDepth)
 	it := w.as("user", "it@school.test")
 	wantTexts(t, text(it.get("/mail?sort=highest")), []string{"Only the newest messages are sorted: 5,000, back to today", "The numbers go back to", "one file: 5,000"})
-	wantTexts(t, text(it.get(toReview)), []string{"This list goes back to today", "Search further back", "30</span>+"})
+	wantTexts(t, text(it.get("/mail")), []string{"To review</a>"})
+	wantTexts(t, text(it.get(toReview)), []string{"30</span></b>"}, "This list goes back")
 	if lines, name := it.save("/mail"); len(lines) != mail.WindowRows || !strings.Contains(name, "-incomplete.csv") {
 		t.Errorf("%d lines in %s", len(lines), name)
 	}
+	w.setMail(laggingMail{w.Mail, w})
+	wantTexts(t, text(it.get(toReview)), []string{"This list goes back to today", "Search further back", "30</span>+"})
+}
+
+// laggingMail takes a minute for a short page.
+type laggingMail struct {
+	Mail
+	w *world
+}
+
+func (m laggingMail) Search(ctx context.Context, q tracking.Query) (tracking.Result, error) {
+	m.w.pass(time.Minute)
+	q.Limit = min(q.Limit, 100)
+	return m.Mail.Search(ctx, q)
 }
 
 func BenchmarkTable(b *testing.B) {

@@ -64,7 +64,7 @@ func (c *Pages) appealStory(q *web.Call) (any, error) {
 	if q.JSON {
 		return appeal{Asked: cmp.Or(a.Asked, c.setup.Now())}, nil
 	}
-	s, err := c.tellStory(q, o)
+	s := c.tellStory(q, o)
 	s.Saved = c.gate.Saved(q, web.Note{Head: "The operators are asked"})
-	return s, err
+	return s, nil
 }

@@ -239,8 +239,7 @@ func postedFields(contentType string, body []byte) (url.Values, error) {
 	return fields, nil
 }
 
-// The sender of a held message retries for days. Pages show only the last attempt, so that retries
-// do not crowd out other mail; programs get all attempts. search repeats until a page has fewMail
+// Pages show a message once (attempts.go); programs get all attempts. search repeats until a page has fewMail
 // messages, at most maxTurns times.
 const (
 	fewMail  = 25
@@ -274,29 +273,24 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 	if read.refused = read.refused && verdict == "" && query.Would == ""; read.refused {
 		query.Verdict, verdict = string(tracking.Refused), string(tracking.Refused)
 	}
+	query.Attempts = !q.JSON && !read.namesIDs()
 	found, err := s.run(q.Context(), read, query)
 	if err != nil {
 		return nil, err
 	}
 	page := &MailPage{
-		Mail: make([]Message, 0, len(found.Mail)), Pods: found.Pods, Query: fields, counted: found,
+		Pods: found.Pods, Query: fields, counted: found,
 		Read: read.describe(language.English, query, now.Location()), reading: read, base: query, Verdict: strings.TrimPrefix(verdict, "all"),
 	}
 	found.Pods = slices.Concat(found.Pods, read.pods)
-	tried := map[string]bool{}
+	list := folding{search: &s, read: read, query: query}
 	for turn := 1; ; turn++ {
-		for i := range found.Mail {
-			o := &found.Mail[i]
-			if !q.JSON && o.Ending() == tracking.Held && o.Hold != "" {
-				if tried[o.Hold] {
-					continue
-				}
-				tried[o.Hold] = true
-			}
-			page.Mail = append(page.Mail, MessageOf(o))
+		pods, err := list.add(q.Context(), found.Mail)
+		if err != nil {
+			return nil, err
 		}
-		page.Next, page.Since, page.Unfinished = found.Next, found.Since, found.Unfinished
-		for _, p := range found.Pods {
+		page.Mail, page.Next, page.Since, page.Unfinished = list.listMessages(), found.Next, found.Since, found.Unfinished
+		for _, p := range slices.Concat(found.Pods, pods) {
 			if !p.OK && !slices.Contains(page.Pods, p) {
 				page.Pods = append(page.Pods, p)
 			}
@@ -305,9 +299,15 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 			break
 		}
 		query.Next, query.Count = found.Next, false
+		if len(page.Mail) < len(list.listed)/4 && fields.Get("limit") == "" { // most are earlier attempts
+			query.Limit = min(len(list.listed), web.MaxRows)
+		}
 		if found, err = s.run(q.Context(), read, query); err != nil {
 			return nil, err
 		}
+	}
+	if wantsTable(q) {
+		c.addArrivals(q, page.Mail, list.listed)
 	}
 	return page, nil
 }

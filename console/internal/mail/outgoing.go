@@ -126,9 +126,9 @@ func (s *story) OutgoingThen() string {
 	case s.Outgoing.Client == "" && s.Ending != tracking.Delivered: // no customer's queue has it
 		return "Nobody has received it."
 	case s.isPartlySent() && s.countFates(tracking.Waiting) > 0:
-		return "For those who are still waiting, the sender’s mail server tries again by itself. Each attempt has an entry of its own."
+		return "For those who are still waiting, the sender’s mail server tries again by itself."
 	case s.Ending == tracking.Waiting || s.countFates(tracking.Waiting) > 0:
-		return "The sender’s mail server keeps it, and tries again by itself. Each attempt has an entry of its own."
+		return "The sender’s mail server keeps it, and tries again by itself."
 	case s.countFates(tracking.Refused) > 0:
 		return "The sender gets an error message from their own mail server."
 	}

@@ -60,9 +60,9 @@ func (c *Pages) reportStory(q *web.Call) (any, error) {
 	if q.JSON {
 		return done, err
 	}
-	s, untold := c.tellStory(q, o)
-	if untold != nil || s.Report == nil {
-		return nil, cmp.Or[error](err, untold, web.ErrForbidden)
+	s := c.tellStory(q, o)
+	if s.Report == nil {
+		return nil, cmp.Or[error](err, web.ErrForbidden)
 	}
 	s.Report.Mailbox = in.Mailbox
 	if err != nil {

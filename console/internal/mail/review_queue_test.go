@@ -23,13 +23,28 @@ func arrived(n int, score float64) *tracking.Outcome {
 func TestEachDayHasItsClosestCalls(t *testing.T) {
 	var mail []tracking.Outcome
 	for n := range 100 {
-		o := arrived(n, []float64{6, 10}[n/2%2]-float64(n)/100)
+		o := arrived(n, 6+[]float64{-1, 1}[n/2%2]*float64(n)/100)
 		o.Time = o.Time.AddDate(0, 0, -n%2)
 		mail = append(mail, *o)
 	}
 	chosen := chooseDailyCalls(append(mail, mail...), []float64{6, 10}, time.UTC)
 	if len(chosen) != 2*CallsADay || slices.ContainsFunc(chosen, func(o *tracking.Outcome) bool { return o.ID >= mail[2*CallsADay].ID }) {
 		t.Errorf("%d calls, or not the closest", len(chosen))
+	}
+}
+
+func TestMailInTheWrongPlaceIsAskedAboutFirst(t *testing.T) {
+	var mail []tracking.Outcome
+	for n := range 100 {
+		mail = append(mail, *arrived(n, 9.5+float64(n%10)/10))
+	}
+	passed, stopped, yesterday := arrived(100, 3), arrived(101, 8), arrived(24*60, 5)
+	chosen := chooseDailyCalls(append(mail, *passed, *stopped, *yesterday), []float64{6, 10}, time.UTC)
+	if len(chosen) != CallsADay+1 || chosen[0].ID != passed.ID || chosen[1].ID != stopped.ID || chosen[2].ID != yesterday.ID {
+		t.Fatalf("%d calls, the first with %v points", len(chosen), chosen[0].Score)
+	}
+	if slices.ContainsFunc(chosen, func(o *tracking.Outcome) bool { return o.Score > 9.75 }) {
+		t.Error("of the others, the likeliest good mail should come first")
 	}
 }
 

@@ -26,8 +26,7 @@ type story struct {
 	Saved   *web.Note         `json:"-"`
 	Report  *storyReport      `json:"-"` // nil: the visitor cannot report it
 
-	attempts []tracking.Outcome // to deliver it, if it was spooled
-	retry    string             // the id of the attempt that followed a greylisted one
+	course course
 }
 
 // A finding is one fact about a message that gave it points or decided its outcome.
@@ -54,11 +53,11 @@ func (c *Pages) story(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.tellStory(q, o)
+	return c.tellStory(q, o), nil
 }
 
-func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) (s *story, err error) {
-	s = &story{
+func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) *story {
+	s := &story{
 		Message: MessageOf(o), Code: o.Code, Reply: web.Plain(o.Reply), Outcome: o,
 		Findings: make([]finding, len(o.Findings)), Remedies: c.remedies(q.Who, o),
 	}
@@ -70,9 +69,10 @@ func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) (s *story, err error
 		s.Answer = c.AnswerFor(o, len(s.Remedies) > 0)
 	}
 	s.Causes, s.Report = c.reports.ShowCauses(q.Who, o), c.offerReport(q, o)
-	s.retry = c.findRetry(q, o)
-	s.attempts, err = c.findAttempts(q, o)
-	return s, err
+	if !q.JSON {
+		s.course = c.findCourse(q, o)
+	}
+	return s
 }
 
 // letThrough adds one of the remedies, and shows the story again.

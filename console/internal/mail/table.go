@@ -143,7 +143,10 @@ func (c *Pages) findRows(q *web.Call, t *table) (err error) {
 	}
 	t.Rows, t.next = foldForwarded(t.Rows), t.Mail.Next
 	if len(t.fields) == 0 && t.Mail.base.Count && c.keepsReviews() { // its number costs searches, which other views save
-		t.ToReview = c.findUnjudged(q, time.Time{}, time.Time{})
+		t.ToReview = c.findUnjudged(q, time.Time{}, time.Time{}, false)
+		if t.ToReview.Count == 0 && !t.ToReview.Since.IsZero() { // "0+" would say that there is little to do
+			t.ToReview = nil
+		}
 	}
 	return nil
 }

@@ -2,8 +2,6 @@ package mail
 
 import (
 	"cmp"
-	"math"
-	"slices"
 	"strings"
 
 	"sluice/console/internal/heldmail"
@@ -97,10 +95,9 @@ func (c *Pages) treatRows(q *web.Call, in reviewRequest) (*web.Note, error) {
 
 // markTreated keeps close calls that staff have released or deleted out of the review.
 func (c *Pages) markTreated(q *web.Call, results []treated) {
-	thresholds := c.listThresholds(q)
+	thresholds := c.listReviewThresholds(q)
 	for _, t := range results {
-		isClose := slices.ContainsFunc(thresholds, func(at threshold) bool { return math.Abs(t.held.Score-at.score) <= callReach })
-		if t.failed != nil || !isClose || t.Answer.State != quarantine.Released && t.Answer.State != quarantine.Deleted {
+		if t.failed != nil || rankCall(t.held.Score, thresholds) == noCall || t.Answer.State != quarantine.Released && t.Answer.State != quarantine.Deleted {
 			continue
 		}
 		row := c.rowOfHeld(t.held)

@@ -67,7 +67,7 @@ func (c *Pages) openPanel(q *web.Call, t *table) {
 
 func (c *Pages) makePanel(q *web.Call, row *tableRow) *panel {
 	p, sender := &panel{tableRow: row}, row.Sender()
-	p.Story, _ = c.tellStory(q, row.outcome) // only later attempts can be missing, which a panel does not list
+	p.Story = c.tellStory(q, row.outcome)
 	if sender == "" {
 		return p
 	}
@@ -79,6 +79,9 @@ func (c *Pages) makePanel(q *web.Call, row *tableRow) *panel {
 	defer cancel()
 	found, err := c.Mail.Search(ctx, tracking.Query{Owners: c.rights.OwnersOf(q.Who), From: sender, Since: c.setup.Now().AddDate(0, 0, -closeDays), Limit: 20})
 	seen := map[string]bool{row.ID: true, row.outcome.Hold: row.outcome.Hold != ""}
+	for _, a := range p.Story.course.all {
+		seen[a.ID] = true
+	}
 	for i := range found.Mail {
 		if o := &found.Mail[i]; len(p.Others) < mostOthers && !seen[o.ID] && !seen[o.Hold] && o.Ending() != tracking.Waiting && !o.Relay.Forwarded {
 			seen[cmp.Or(o.Hold, o.ID)], p.Others = true, append(p.Others, &tableRow{Message: MessageOf(o), Key: o.ID})

@@ -57,7 +57,9 @@ func (c *Pages) findRow(q *web.Call, key string) (row *tableRow, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		row = &tableRow{Message: MessageOf(o), Key: o.ID}
+		one := []Message{MessageOf(o)}
+		c.addArrivals(q, one, nil)
+		row = &tableRow{Message: one[0], Key: o.ID}
 	}
 	c.addJudgement(q.Who, row)
 	return row, nil
@@ -207,6 +209,14 @@ func (v *view) AddressCell(address string) string {
 		address = wire.OneLine(strings.TrimSuffix(local, "@"), 10) + "@" + v.Domain(address)
 	}
 	return v.Cell(address)
+}
+
+// WhomCell is Whom for a cell. Only a hash is shortened.
+func (v *view) WhomCell(r *tableRow) string {
+	if r.held == nil && r.outcome.IsHashed() {
+		return v.AddressCell(v.Whom(r.Message))
+	}
+	return v.Cell(v.Whom(r.Message))
 }
 
 // Stamp returns the time of a row: with its day, unless that is today.

@@ -161,10 +161,8 @@ func (v *view) StoredOf(s *story) (links []storedLink) {
 	if s.Outgoing != nil {
 		return v.sentCopyOf(s)
 	}
-	if links = s.linkAttempts(); s.Verdict == spooled && v.HasVault() && !s.isDrained() {
-		return append(links, storedLink{storedPath(heldmail.WaitingShelf, s, ""), "Show the waiting message"})
-	} else if links != nil {
-		return links
+	if s.Verdict == spooled && v.HasVault() && !s.isDrained() {
+		return []storedLink{{storedPath(heldmail.WaitingShelf, s, ""), "Show the waiting message"}}
 	}
 	for _, to := range s.To {
 		delivered := s.Ending == tracking.Delivered || s.Ending == tracking.Marked

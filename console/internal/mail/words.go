@@ -47,7 +47,7 @@ func (s *story) Headline() string {
 	switch why := because(o); {
 	case o.Verdict == "diverted":
 		return "Delivered to another server"
-	case s.retry != "":
+	case s.RetryPath() != "" && s.Ending == tracking.Waiting:
 		return "Deferred at first"
 	case s.isDrained():
 		return "Delivered later: " + why

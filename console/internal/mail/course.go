@@ -1,0 +1,99 @@
+package mail
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"sluice/console/internal/web"
+	"sluice/internal/mail/retries"
+	"sluice/policy"
+	"sluice/tracking"
+)
+
+// A course has the attempts of a message, as far as its visitor may see them and pods answer.
+type course struct {
+	all []attempt         // the first one first
+	row *tracking.Outcome // the attempt that has taken the place of the story's; nil: none
+}
+
+// An attempt is one line of a course.
+type attempt struct {
+	*tableRow
+	IsAlike bool // the line before has its reason
+	Skipped int  // attempts before it that are not shown
+	isOpen  bool // nothing has followed for one of its recipients, although something will
+}
+
+const (
+	// Of more than mostAttempts, 8, a page shows the first two and the last ones.
+	mostAttempts = 8
+	// heldReach is how long before an attempt of held mail others are looked for: 7 days, as senders try for five.
+	heldReach = 7 * 24 * time.Hour
+)
+
+// findCourse returns the course of an outcome's message. The story is true without it, so it has no error.
+func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
+	ctx, cancel := context.WithTimeout(q.Context(), 2*othersTime)
+	defer cancel()
+	query := tracking.Query{Owners: c.rights.OwnersOf(q.Who), Attempts: true, IDs: []string{o.ID}, Limit: web.MaxRows}
+	query.Since, query.Until = o.Time.Add(-storyReach), o.Time.Add(storyReach)
+	if id := o.Arrival(); id != "" { // it has the other recipients
+		query.IDs, query.Since = append(query.IDs, id), time.Time{}
+	}
+	known, _ := c.Mail.Search(ctx, query)
+	if len(known.Mail) == 0 {
+		return k
+	}
+	query.IDs, query.From = nil, cmp.Or(policy.DomainOf(known.Mail[0].From), "<>") // which spares decoding most records
+	query.Since, query.Until = known.Mail[len(known.Mail)-1].Time.Add(-retries.Pause), o.Time.Add(retries.Pause)
+	if o.Hold != "" {
+		query.Since = o.Time.Add(-heldReach)
+	}
+	for _, s := range slices.Concat(stepsOf(known.Mail)...) {
+		if query.Envelopes = append(query.Envelopes, s.Envelope); s.State.IsOpen() {
+			query.Until = time.Time{}
+		}
+	}
+	found, _ := c.Mail.Search(ctx, query)
+	mail := tracking.Union(web.MaxRows, known, tracking.Result{Mail: found.Mail[:min(len(found.Mail), web.MaxRows-len(known.Mail))]}).Mail
+	own := slices.IndexFunc(mail, func(a tracking.Outcome) bool { return a.ID == o.ID })
+	if own < 0 {
+		return k
+	}
+	places := retries.Fold(stepsOf(mail), 0)
+	for i, p := range slices.Backward(places) {
+		if p.Message != places[own].Message {
+			continue
+		}
+		a := attempt{tableRow: &tableRow{Message: MessageOf(&mail[i])}}
+		for n, s := range mail[i].Steps {
+			a.isOpen = a.isOpen || s.State.IsOpen() && !p.Followed[n]
+		}
+		a.IsAlike = len(k.all) > 0 && k.all[len(k.all)-1].Reason == a.Reason
+		k.all = append(k.all, a)
+	}
+	if row := places[own].Row; row >= 0 && row != own {
+		k.row = &mail[row]
+	}
+	return k
+}
+
+// Attempts returns the attempts that a page shows, or none if there was only one.
+func (s *story) Attempts() []attempt {
+	all := s.course.all
+	if len(all) < 2 {
+		return nil
+	}
+	if skipped := len(all) - mostAttempts; skipped > 0 {
+		all = slices.Concat(all[:2], all[2+skipped:])
+		all[2].Skipped, all[2].IsAlike = skipped, false
+	}
+	return all
+}
+
+// HasSeveralEnvelopes reports whether the attempts were not all for the same recipients.
+func (s *story) HasSeveralEnvelopes() bool {
+	return slices.ContainsFunc(s.course.all, func(a attempt) bool { return a.Whom() != s.Whom() })
+}
