@@ -8,6 +8,7 @@ import (
 	"context"
 	"encoding/json"
 	"iter"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -26,6 +27,8 @@ const (
 	cutOffWait = time.Hour
 	// The pause after a mail that nobody got doubles up to 5 minutes.
 	longestPause = 5 * time.Minute
+	// settleWait is how long a mail waits when its server works again: a minute, in which that server's problems end.
+	settleWait = time.Minute
 )
 
 // Pods is what a Notifier needs of a *cluster.Peer.
@@ -37,26 +40,34 @@ type Pods interface {
 	Put(kind byte, key [16]byte, value []byte, life time.Duration)
 }
 
-// A Notifier is one pod's part. Its owner calls Round every Interval, and Answer for numbering.ProblemsCall.
+// A Notifier is one pod's part of the mail to operators. Its owner calls Round every Interval, and Answer for
+// numbering.ProblemsCall.
 type Notifier struct {
 	Pods Pods
 	Keys seal.Keys // for registers, as a problem may name a mailbox
-	// Send mails a text to the operators, and reports whether it need not be sent again.
-	Send func(ctx context.Context, subject, text string) bool
+	// Look returns this pod's problems of this moment.
+	Look func(context.Context) []problem.Problem
+	// Send delivers a notice, and reports whether it need not be sent again.
+	Send func(context.Context, Notice) bool
+	// Knock reports whether Send would work again after a failure. It is nil if that way has no problems of its own.
+	Knock func(context.Context) bool
 
 	// These belong to Round.
-	isLoaded bool
-	before   []string      // the pods that rank before this one, in order
-	leads    time.Time     // since when none of them answers; zero: one does
-	wait     time.Duration // from then until it may write
-	retry    time.Time
-	pause    time.Duration
+	isLoaded  bool
+	before    []string      // the pods that rank before this one, in order
+	leads     time.Time     // since when none of them answers; zero: one does
+	wait      time.Duration // from then until it may write
+	tried     string        // the id of the message that was due last
+	retry     time.Time
+	pause     time.Duration
+	isBlocked bool      // Send has failed, and Knock has not succeeded since
+	settled   time.Time // settleWait after it has
 
 	mu    sync.Mutex // guards state
 	state state
 }
 
-// Round takes this pod's problems, and sends a mail if one is due. Its times are in the zone of now.
+// Round takes this pod's problems, and sends a notice if one is due. Its times are in the zone of now.
 func (n *Notifier) Round(ctx context.Context, found []problem.Problem, now time.Time) {
 	isCutOff := len(n.Pods.RedisFaults()) > 0
 	if before := listBefore(n.Pods.Members()); !isCutOff || len(before) > len(n.before) {
@@ -70,7 +81,8 @@ func (n *Notifier) Round(ctx context.Context, found []problem.Problem, now time.
 	n.state.observe(found, now)
 	isIdle := n.state.isIdle(now)
 	n.mu.Unlock()
-	if isIdle || len(n.before) > 0 && n.exchange(ctx, n.before[0]) || len(n.before) > 1 && n.exchange(ctx, n.before[1:]...) {
+	// The first pod stays the first while all is well, so that a new problem need not wait for that.
+	if len(n.before) > 0 && (isIdle || n.exchange(ctx, n.before[0]) || len(n.before) > 1 && n.exchange(ctx, n.before[1:]...)) {
 		n.leads = time.Time{}
 		return
 	}
@@ -81,22 +93,37 @@ func (n *Notifier) Round(ctx context.Context, found []problem.Problem, now time.
 	if n.leads.IsZero() || wait != n.wait {
 		n.leads, n.wait = now, wait
 	}
-	if now.Sub(n.leads) >= wait && !now.Before(n.retry) {
+	if now.Sub(n.leads) >= wait {
 		n.write(ctx, now)
 	}
 }
 
 func (n *Notifier) write(ctx context.Context, now time.Time) {
-	n.mu.Lock()
-	m, isDue := n.state.decide(now)
-	n.mu.Unlock()
+	m, isDue := n.decide(now, nil)
 	if !isDue {
-		n.pause = 0
+		n.tried = ""
 		return
 	}
-	if !n.Send(ctx, m.subject(), m.text(now)) {
-		n.pause = min(max(2*n.pause, Interval), longestPause)
-		n.retry = now.Add(n.pause)
+	if id := m.id(); id != n.tried {
+		n.tried, n.retry, n.pause = id, now, 0
+	}
+	if now.Before(n.retry) || now.Before(n.settled) {
+		return
+	}
+	if n.isBlocked {
+		if n.isBlocked = !n.Knock(ctx); n.isBlocked {
+			n.postpone(now)
+		} else {
+			n.settled = now.Add(settleWait)
+		}
+		return
+	}
+	if m, isDue = n.decide(now, n.listPresent(ctx)); !isDue {
+		return
+	}
+	if !n.Send(ctx, Notice{m, now}) {
+		n.isBlocked = n.Knock != nil
+		n.postpone(now)
 		return
 	}
 	n.mu.Lock()
@@ -105,6 +132,17 @@ func (n *Notifier) write(ctx context.Context, now time.Time) {
 	n.mu.Unlock()
 	n.exchange(ctx)
 	n.save(all)
+}
+
+func (n *Notifier) decide(now time.Time, present map[string]bool) (message, bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.state.decide(now, present)
+}
+
+func (n *Notifier) postpone(now time.Time) {
+	n.pause = min(max(2*n.pause, Interval), longestPause)
+	n.retry = now.Add(n.pause)
 }
 
 // listBefore returns the pods that rank before the first of members, in their order.
@@ -119,36 +157,70 @@ func listBefore(members []cluster.Member) []string {
 	return before
 }
 
+// A packet is a call between pods, or its answer.
+type packet struct {
+	state
+	Look    bool            `json:",omitempty"` // the answer is to have Present
+	Present map[string]bool `json:",omitzero"`  // the keys of the pod's problems of this moment
+}
+
 // exchange merges the state with those of the named pods, or of all. It reports whether one has answered, which a pod of
 // 0.4.0 never does.
 func (n *Notifier) exchange(ctx context.Context, with ...string) (answered bool) {
-	for _, answer := range n.Pods.Call(ctx, numbering.ProblemsCall, n.encode(), with...) {
-		answered = n.merge(answer) || answered
+	for _, answer := range n.Pods.Call(ctx, numbering.ProblemsCall, n.encode(packet{}), with...) {
+		_, ok := n.merge(answer)
+		answered = answered || ok
 	}
 	return answered
 }
 
-// Answer takes another pod's state, and returns this one's.
-func (n *Notifier) Answer(body []byte) []byte {
-	n.merge(body)
-	return n.encode()
+// listPresent has all pods look again, and returns the keys of their problems. It returns nil if one does not tell, as
+// a pod of 0.5.0 never does.
+func (n *Notifier) listPresent(ctx context.Context) map[string]bool {
+	all, isWhole := n.look(ctx), true
+	for _, answer := range n.Pods.Call(ctx, numbering.ProblemsCall, n.encode(packet{Look: true})) {
+		other, _ := n.merge(answer)
+		isWhole = isWhole && other.Present != nil
+		maps.Copy(all, other.Present)
+	}
+	if !isWhole {
+		return nil
+	}
+	return all
 }
 
-func (n *Notifier) merge(body []byte) bool {
-	var other state
+func (n *Notifier) look(ctx context.Context) map[string]bool {
+	keys := map[string]bool{}
+	for _, p := range n.Look(ctx) {
+		keys[p.Key()] = true
+	}
+	return keys
+}
+
+// Answer takes another pod's state, and returns this one's.
+func (n *Notifier) Answer(ctx context.Context, body []byte) []byte {
+	var answer packet
+	if call, _ := n.merge(body); call.Look {
+		answer.Present = n.look(ctx)
+	}
+	return n.encode(answer)
+}
+
+func (n *Notifier) merge(body []byte) (other packet, ok bool) {
 	if json.Unmarshal(body, &other) != nil {
-		return false
+		return packet{}, false
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.state.merge(other)
-	return true
+	n.state.merge(other.state)
+	return other, true
 }
 
-func (n *Notifier) encode() []byte {
+func (n *Notifier) encode(p packet) []byte {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	body, _ := json.Marshal(n.state) // texts and times
+	p.state = n.state
+	body, _ := json.Marshal(p) // texts and times
 	return body
 }
 

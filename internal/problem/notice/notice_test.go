@@ -22,6 +22,7 @@ type site struct {
 	registers                 map[[16]byte][]byte
 	isRedisDown, isServerDown bool
 	mails                     []string
+	problems                  []problem.Problem
 }
 
 type pod struct {
@@ -42,12 +43,16 @@ func newSite(t *testing.T) *site {
 }
 
 func (p *pod) start() *pod {
-	p.last, p.notifier = nil, &Notifier{Pods: p, Keys: seal.New([]byte("secret")), Send: func(_ context.Context, subject, text string) bool {
-		if !p.isServerDown {
-			p.mails = append(p.mails, subject+"\n"+text)
-		}
-		return !p.isServerDown
-	}}
+	p.last, p.notifier = nil, &Notifier{
+		Pods: p, Keys: seal.New([]byte("secret")), Look: func(context.Context) []problem.Problem { return p.find() },
+		Knock: func(context.Context) bool { return !p.isServerDown },
+		Send: func(_ context.Context, n Notice) bool {
+			if !p.isServerDown {
+				p.mails = append(p.mails, n.Subject()+"\n"+n.Text())
+			}
+			return !p.isServerDown
+		},
+	}
 	return p
 }
 
@@ -68,11 +73,11 @@ func (p *pod) RedisFaults() []cluster.Fault {
 	return nil
 }
 
-func (p *pod) Call(_ context.Context, _ byte, body []byte, to ...string) iter.Seq2[cluster.Member, []byte] {
+func (p *pod) Call(ctx context.Context, _ byte, body []byte, to ...string) iter.Seq2[cluster.Member, []byte] {
 	return func(yield func(cluster.Member, []byte) bool) {
 		for _, o := range p.pods {
 			if o != p && o.notifier != nil && !p.isRedisDown && (to == nil || slices.Contains(to, o.name)) {
-				yield(cluster.Member{}, o.notifier.Answer(body))
+				yield(cluster.Member{}, o.notifier.Answer(ctx, body))
 			}
 		}
 	}
@@ -86,15 +91,20 @@ func (p *pod) Put(_ byte, key [16]byte, value []byte, _ time.Duration) {
 	}
 }
 
+func (p *pod) find() []problem.Problem {
+	if p.isSound {
+		return nil
+	}
+	return problem.Merge(p.problems)
+}
+
 // pass lets time go by while the pods have these problems.
 func (s *site) pass(d time.Duration, problems ...problem.Problem) *site {
+	s.problems = problems
 	for range d / Interval {
 		s.now = s.now.Add(Interval)
 		for _, p := range s.pods {
-			found := problem.Merge(problems)
-			if p.isSound {
-				found = nil
-			}
+			found := p.find()
 			problem.Date(found, p.last, s.now)
 			if p.last = found; p.notifier != nil {
 				p.notifier.Round(s.Context(), found, s.now)
@@ -215,4 +225,31 @@ func TestAnotherPodWrites(t *testing.T) {
 
 	s.pods[0].notifier, s.pods[1].isSound, s.isRedisDown = nil, false, true // they were on one host
 	s.pass(cutOffWait+time.Minute, redis).want("Problem: Redis")
+}
+
+// Whenever the server comes back, and however long its problem is still listed within a minute.
+func TestEndedProblemIsNeverToldAsOpen(t *testing.T) {
+	down := problem.Problem{Code: problem.ServerDown, Severity: problem.Waiting, What: "mx is down"}
+	for outage := 4 * Interval; outage < 20*time.Minute; outage += Interval {
+		for _, lag := range []time.Duration{0, Interval, time.Minute} {
+			s := newSite(t).pass(time.Minute)
+			s.pods[0].isSound, s.isServerDown = outage%time.Minute == 0, true
+			s.pass(outage, down).isServerDown = false
+			s.pass(lag, down).pass(time.Hour).want("Resolved: mx is down")
+		}
+	}
+}
+
+func TestProblemEndsBetweenItsRoundAndItsMail(t *testing.T) {
+	s := newSite(t).pass(time.Minute)
+	s.pods[0].isSound = true
+	s.pass(4*Interval, clamd).want()
+	s.pass(time.Hour).want("Resolved: clamd is down")
+}
+
+// Some problems are listed only when they have lasted for a minute.
+func TestOldProblemIsToldAtTheNextRound(t *testing.T) {
+	s, late := newSite(t).pass(time.Minute), clamd
+	s.pods[0].isSound, late.Since = true, s.now.Add(-time.Minute)
+	s.pass(2*Interval, late).want("Mail is waiting")
 }

@@ -25,7 +25,7 @@ func TestReleasedProblemIsToldOnce(t *testing.T) {
 
 func TestReleasedPodPassesOnWhatItHasTold(t *testing.T) {
 	s := newSite(t).pass(2 * time.Minute)
-	s.pods[0].notifier.Answer([]byte(released.Fifth.Read(t, "calls/57-call")))
+	s.pods[0].notifier.Answer(t.Context(), []byte(released.Fifth.Read(t, "calls/57-call")))
 	s.pass(time.Hour, clamd).want()
 	s.pass(time.Hour).want("Resolved: clamd is down")
 }

@@ -2,6 +2,9 @@ package notice
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -131,12 +134,24 @@ type message struct {
 	isNew       bool // an open one is new, or has become worse
 }
 
-// decide returns the mail that is due now, if one is.
-func (s *state) decide(now time.Time) (m message, isDue bool) {
+// id is equal for all attempts to tell the same, on all pods.
+func (m message) id() string {
+	sum := sha256.New()
+	for _, part := range [][]entry{m.open, m.ended} {
+		for _, e := range part {
+			fmt.Fprintln(sum, e.Problem.Key(), e.Due, e.First.Unix(), e.Told.Unix())
+		}
+		fmt.Fprintln(sum)
+	}
+	return hex.EncodeToString(sum.Sum(nil)[:8])
+}
+
+// decide returns the mail that is due now, if one is. Unless present is nil, it has the keys of the problems of this moment.
+func (s *state) decide(now time.Time, present map[string]bool) (m message, isDue bool) {
 	var reminds, moreEnd, endIsLate bool
 	for _, e := range s.sorted() {
 		switch left := e.endsAt().Sub(now); {
-		case now.Sub(e.Seen) <= fresh:
+		case now.Sub(e.Seen) <= fresh && (present == nil || present[e.Problem.Key()]):
 			if e.Due != "" || e.Seen.Sub(e.First)+jitter >= Interval && e.Problem.Wait() <= joinWait {
 				m.open = append(m.open, e)
 			}

@@ -24,7 +24,14 @@ func shorten(what string) string {
 	return strings.TrimSuffix(what, ".")
 }
 
-func (m message) subject() string {
+// A Notice is what operators are told at one time.
+type Notice struct {
+	message
+	now time.Time
+}
+
+// Subject returns the subject of the mail.
+func (m Notice) Subject() string {
 	word, about := "Still open", m.open
 	if m.isNew {
 		word, about = "Problem", slices.DeleteFunc(slices.Clone(m.open), func(e entry) bool { return e.ToldAs != "" && e.ToldAs == e.Due })
@@ -41,7 +48,9 @@ func (m message) subject() string {
 	return subject
 }
 
-func (m message) text(now time.Time) string {
+// Text returns the text of the mail.
+func (m Notice) Text() string {
+	now := m.now
 	var open []problem.Problem
 	for _, e := range m.open {
 		e.Problem.Since = e.First

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -35,16 +36,19 @@ type staffMailer struct {
 
 // openNotices collects this pod's problems on a timer, and has operators told of them.
 func openNotices(m *staffMailer, status *statusPage, pod *pod, keys seal.Keys, phase *phase) service {
-	n := &notice.Notifier{Pods: pod, Keys: keys, Send: m.sendNotice}
+	n := &notice.Notifier{
+		Pods: pod, Keys: keys, Look: status.lookAgain, Knock: m.knock,
+		Send: func(ctx context.Context, n notice.Notice) bool { return m.sendNotice(ctx, n.Subject(), n.Text()) },
+	}
 	isOn := func() bool {
 		c := m.site.Config().Console
 		return c.Notify && len(c.Operators) > 0 && !phase.stopping.Load()
 	}
-	pod.Handle(numbering.ProblemsCall, func(_ context.Context, body []byte) []byte {
+	pod.Handle(numbering.ProblemsCall, func(ctx context.Context, body []byte) []byte {
 		if !isOn() {
 			return nil // so the next pod writes
 		}
-		return n.Answer(body)
+		return n.Answer(ctx, body)
 	})
 	return service{
 		apply: func(*site.State) { m.refusal.Store(nil) },
@@ -63,6 +67,16 @@ func openNotices(m *staffMailer, status *statusPage, pod *pod, keys seal.Keys, p
 		},
 		gauges: status.writeGauges,
 	}
+}
+
+// lookAgain returns this pod's problems of this moment.
+func (s *statusPage) lookAgain(ctx context.Context) []problem.Problem {
+	ctx = context.WithoutCancel(ctx) // if the pod that asks gives up, no engine is blamed for it
+	found := s.collect(ctx, report{isTimed: true}).Problems
+	if slices.ContainsFunc(found, func(p problem.Problem) bool { return p.Severity == problem.Waiting || p.Code == problem.ServerDown }) {
+		return s.collect(ctx, report{isTimed: true}).Problems // the first has tried the servers that it lists as down
+	}
+	return found
 }
 
 func openSummaries(m *staffMailer, status *statusPage, pod *pod, keeper *keeper, phase *phase) service {
@@ -95,6 +109,17 @@ func (m *staffMailer) sendNotice(ctx context.Context, subject, text string) bool
 		m.refusal.Store(best)
 	}
 	return best != nil && best.Class() != 4
+}
+
+// knock reports whether the server of an operator may take a mail now.
+func (m *staffMailer) knock(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, staffMailWait)
+	defer cancel()
+	return slices.ContainsFunc(m.site.Operators(), func(address string) bool {
+		to, _ := policy.ParseMailbox(address) // the file's check has parsed it
+		route := m.site.Policy().Route(to.Domain)
+		return route == nil || route.IsVault() || m.server.Ask(ctx, route, to).Class() != 4
+	})
 }
 
 func (m *staffMailer) send(ctx context.Context, address, subject string, text, html []byte) wire.Reply {
