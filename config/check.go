@@ -223,6 +223,7 @@ func (l *File) checkConsole() {
 		l.checkTenant(t.Tenant, fmt.Sprintf("console.tokens[%d].tenant", i))
 	}
 	l.ConsoleCertificate = l.certificate(c.TLS, "console.tls")
+	l.checkWebhook()
 	u, err := url.Parse(string(c.URL))
 	if err != nil || c.URL == "" {
 		return
@@ -233,6 +234,23 @@ func (l *File) checkConsole() {
 	}
 	if strings.Trim(u.Path, "/")+u.RawQuery != "" {
 		l.Errorf("console.url", "the console needs a name of its own; write %q", u.Scheme+"://"+u.Host)
+	}
+}
+
+// checkWebhook quotes no part of the URL.
+func (l *File) checkWebhook() {
+	const path = "console.webhook"
+	if !l.isSet(path) || l.faulty[path] {
+		return
+	}
+	u, err := url.Parse(string(l.Console.Webhook))
+	switch {
+	case l.Console.Webhook == "":
+		l.Warnf(path, `"webhook" is empty, so no webhook is told of problems`)
+	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "":
+		l.Errorf(path, `"webhook": want a URL such as https://HOST/PATH, on one line`)
+	case u.Scheme == "http" && !isLoopback(u.Hostname()):
+		l.Warnf(path, `"webhook": without https, anybody on the way can read the problems and this URL`)
 	}
 }
 
