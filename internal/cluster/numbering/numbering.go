@@ -24,6 +24,7 @@ const (
 
 	ProblemRegister = 56 // internal/problem/notice: a problem that operators were told of
 	SummaryRegister = 57 // internal/problem/summary: that somebody has had a week's summary
+	WebhookRegister = 58 // internal/problem/notice: a problem that the webhook was told of
 
 	SpoolRegister = 64 // internal/vault/spool: that mail waits, and since when a route is down
 
@@ -55,6 +56,7 @@ const (
 	StatusCall   = 56 // cmd/proxy: a pod's part of the status page
 	ProblemsCall = 57 // internal/problem/notice: problems, and what operators know of them
 	FlowCall     = 58 // internal/problem/flow: when mail was last delivered
+	WebhookCall  = 59 // internal/problem/notice: the same for the webhook
 
 	CertificateCall = 60 // internal/cluster/acme: which certificate a pod wants, and whether it orders
 
