@@ -13,6 +13,7 @@ import (
 	"sluice/dns"
 	"sluice/filter/literal"
 	"sluice/internal/filter/llm"
+	"sluice/internal/problem/notice"
 	"sluice/internal/store/storewatch"
 	"sluice/store"
 	"sluice/stream/upstream"
@@ -40,7 +41,7 @@ type checkConfigCommand struct {
 	File    string `arg:"" optional:"" help:"Configuration file; - is standard input. Default: /etc/sluice/sluice.yaml."`
 	Strict  bool   `help:"Exit with 2 if there are warnings."`
 	JSON    bool   `help:"Print a JSON object a problem."`
-	Connect bool   `help:"If it is good, try every server of every route, every scanner, every DNS list, every link list, the language model, every store, every directory, every identity provider, Redis, MTA-STS and TLSA of your domains and the DNS records of outgoing mail, and print what was found, a line each."`
+	Connect bool   `help:"If it is good, try every server of every route, every scanner, every DNS list, every link list, the language model, every store, every directory, every identity provider, Redis, the webhook with a test message, MTA-STS and TLSA of your domains and the DNS records of outgoing mail, and print what was found, a line each."`
 	configFlags
 }
 
@@ -164,6 +165,10 @@ func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 	}
 	if l.Cluster.Redis != "" {
 		r := l.ClusterSettings().CheckRedis(a.ctx)
+		show(r, r.Works)
+	}
+	if target := string(l.Console.Webhook); target != "" {
+		r := (&notice.Webhook{LookupHost: resolver.LookupHost}).Try(a.ctx, target, string(l.Hostname))
 		show(r, r.Works)
 	}
 	if !all {

@@ -1,4 +1,4 @@
-// Package notice tells operators by mail when a problem begins, lasts and ends.
+// Package notice tells operators by mail and by webhook when a problem begins, lasts and ends.
 //
 // The pods are ranked. One that has problems passes them to the first that answers, and that one writes the mail. Healthy
 // pods exchange nothing. No mail depends on Redis or a store; registers only save a restart from telling the same again.
@@ -15,6 +15,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/cluster/shard"
 	"sluice/internal/problem"
 	"sluice/store/seal"
@@ -40,9 +41,20 @@ type Pods interface {
 	Put(kind byte, key [16]byte, value []byte, life time.Duration)
 }
 
-// A Notifier is one pod's part of the mail to operators. Its owner calls Round every Interval, and Answer for
-// numbering.ProblemsCall.
+// A Way is how notices reach operators. Each has its own Notifier, so that none waits for another or repeats it.
+type Way struct {
+	Call, Register byte
+	patience       time.Duration // for how long one notice is tried; 0: while its problems are remembered
+}
+
+var (
+	ByMail    = Way{numbering.ProblemsCall, numbering.ProblemRegister, 0}
+	ByWebhook = Way{numbering.WebhookCall, numbering.WebhookRegister, time.Hour}
+)
+
+// A Notifier is one pod's part of a Way. Its owner calls Round every Interval, and Answer for the Way's call.
 type Notifier struct {
+	Way
 	Pods Pods
 	Keys seal.Keys // for registers, as a problem may name a mailbox
 	// Look returns this pod's problems of this moment.
@@ -51,6 +63,8 @@ type Notifier struct {
 	Send func(context.Context, Notice) bool
 	// Knock reports whether Send would work again after a failure. It is nil if that way has no problems of its own.
 	Knock func(context.Context) bool
+	// Keep has the stores keep changes of registers, as tables lose their last minutes at a kill. It may be nil.
+	Keep func(ctx context.Context, kind byte, writes ...persist.Write)
 
 	// These belong to Round.
 	isLoaded  bool
@@ -58,6 +72,7 @@ type Notifier struct {
 	leads     time.Time     // since when none of them answers; zero: one does
 	wait      time.Duration // from then until it may write
 	tried     string        // the id of the message that was due last
+	due       time.Time     // since when
 	retry     time.Time
 	pause     time.Duration
 	isBlocked bool      // Send has failed, and Knock has not succeeded since
@@ -105,7 +120,7 @@ func (n *Notifier) write(ctx context.Context, now time.Time) {
 		return
 	}
 	if id := m.id(); id != n.tried {
-		n.tried, n.retry, n.pause = id, now, 0
+		n.tried, n.due, n.retry, n.pause = id, now, now, 0
 	}
 	if now.Before(n.retry) || now.Before(n.settled) {
 		return
@@ -121,7 +136,7 @@ func (n *Notifier) write(ctx context.Context, now time.Time) {
 	if m, isDue = n.decide(now, n.listPresent(ctx)); !isDue {
 		return
 	}
-	if !n.Send(ctx, Notice{m, now}) {
+	if !n.Send(ctx, Notice{m, now}) && (n.patience == 0 || now.Sub(n.due) < n.patience) {
 		n.isBlocked = n.Knock != nil
 		n.postpone(now)
 		return
@@ -131,7 +146,7 @@ func (n *Notifier) write(ctx context.Context, now time.Time) {
 	all := n.state.sorted()
 	n.mu.Unlock()
 	n.exchange(ctx)
-	n.save(all)
+	n.save(ctx, all)
 }
 
 func (n *Notifier) decide(now time.Time, present map[string]bool) (message, bool) {
@@ -167,7 +182,7 @@ type packet struct {
 // exchange merges the state with those of the named pods, or of all. It reports whether one has answered, which a pod of
 // 0.4.0 never does.
 func (n *Notifier) exchange(ctx context.Context, with ...string) (answered bool) {
-	for _, answer := range n.Pods.Call(ctx, numbering.ProblemsCall, n.encode(packet{}), with...) {
+	for _, answer := range n.Pods.Call(ctx, n.Call, n.encode(packet{}), with...) {
 		_, ok := n.merge(answer)
 		answered = answered || ok
 	}
@@ -178,7 +193,7 @@ func (n *Notifier) exchange(ctx context.Context, with ...string) (answered bool)
 // a pod of 0.5.0 never does.
 func (n *Notifier) listPresent(ctx context.Context) map[string]bool {
 	all, isWhole := n.look(ctx), true
-	for _, answer := range n.Pods.Call(ctx, numbering.ProblemsCall, n.encode(packet{Look: true})) {
+	for _, answer := range n.Pods.Call(ctx, n.Call, n.encode(packet{Look: true})) {
 		other, _ := n.merge(answer)
 		isWhole = isWhole && other.Present != nil
 		maps.Copy(all, other.Present)
@@ -231,19 +246,26 @@ const purpose = "problem 1"
 const maxRegister = 512
 
 // save puts the problems that operators know of into the registers 0, 1 and so on. An empty one ends them.
-func (n *Notifier) save(all []entry) {
+func (n *Notifier) save(ctx context.Context, all []entry) {
 	all = slices.DeleteFunc(all, func(e entry) bool { return e.Told.IsZero() })
 	var key [16]byte
+	var writes []persist.Write
 	for _, e := range all[:min(len(all), maxListed)] {
 		e.Problem = problem.Problem{Code: e.Problem.Code, Subject: e.Problem.Subject, What: shorten(e.Problem.What)}
 		e.First, e.Seen = e.First.Truncate(time.Second), time.Time{}
 		text, _ := json.Marshal(e)
 		if value := n.Keys.Seal(purpose, text); len(value) <= maxRegister {
-			n.Pods.Put(numbering.ProblemRegister, key, value, 2*day)
+			writes = append(writes, persist.Write{Key: key, Value: value, Life: 2 * day})
 			key[0]++
 		}
 	}
-	n.Pods.Put(numbering.ProblemRegister, key, nil, 2*day)
+	writes = append(writes, persist.Write{Key: key, Life: 2 * day})
+	if n.Keep != nil {
+		n.Keep(ctx, n.Register, writes...)
+	}
+	for _, w := range writes {
+		n.Pods.Put(n.Register, w.Key, w.Value, w.Life)
+	}
 }
 
 // load reads what save has written. An open problem gets the time to be found again before it counts as ended.
@@ -251,7 +273,7 @@ func (n *Notifier) load(now time.Time) {
 	var saved state
 	for i := range byte(maxListed) {
 		var e entry
-		value, _ := n.Pods.Get(numbering.ProblemRegister, [16]byte{i})
+		value, _ := n.Pods.Get(n.Register, [16]byte{i})
 		if text, _ := n.Keys.Open(purpose, value); json.Unmarshal(text, &e) != nil {
 			break
 		}

@@ -44,7 +44,7 @@ func newSite(t *testing.T) *site {
 
 func (p *pod) start() *pod {
 	p.last, p.notifier = nil, &Notifier{
-		Pods: p, Keys: seal.New([]byte("secret")), Look: func(context.Context) []problem.Problem { return p.find() },
+		Way: ByMail, Pods: p, Keys: seal.New([]byte("secret")), Look: func(context.Context) []problem.Problem { return p.find() },
 		Knock: func(context.Context) bool { return !p.isServerDown },
 		Send: func(_ context.Context, n Notice) bool {
 			if !p.isServerDown {

@@ -30,17 +30,24 @@ type Notice struct {
 	now time.Time
 }
 
+// topic returns why the notice is sent, for programs and for people, and the problems that are the reason.
+func (m Notice) topic() (event, word string, about []entry) {
+	switch {
+	case m.isNew:
+		about = slices.DeleteFunc(slices.Clone(m.open), func(e entry) bool { return e.ToldAs != "" && e.ToldAs == e.Due })
+		if about[0].Due == problem.Waiting {
+			return "problem", "Mail is waiting", about
+		}
+		return "problem", "Problem", about
+	case len(m.ended) > 0:
+		return "resolved", "Resolved", m.ended
+	}
+	return "reminder", "Still open", m.open
+}
+
 // Subject returns the subject of the mail.
 func (m Notice) Subject() string {
-	word, about := "Still open", m.open
-	if m.isNew {
-		word, about = "Problem", slices.DeleteFunc(slices.Clone(m.open), func(e entry) bool { return e.ToldAs != "" && e.ToldAs == e.Due })
-		if about[0].Due == problem.Waiting {
-			word = "Mail is waiting"
-		}
-	} else if len(m.ended) > 0 {
-		word, about = "Resolved", m.ended
-	}
+	_, word, about := m.topic()
 	subject := word + ": " + shorten(about[0].Problem.What)
 	if len(about) > 1 {
 		subject += fmt.Sprintf(" (and %d more)", len(about)-1)
@@ -48,14 +55,18 @@ func (m Notice) Subject() string {
 	return subject
 }
 
-// Text returns the text of the mail.
-func (m Notice) Text() string {
-	now := m.now
-	var open []problem.Problem
+func (m Notice) listOpen() []problem.Problem {
+	open := []problem.Problem{}
 	for _, e := range m.open {
 		e.Problem.Since = e.First
 		open = append(open, e.Problem)
 	}
+	return open
+}
+
+// Text returns the notice as plain text.
+func (m Notice) Text() string {
+	now, open := m.now, m.listOpen()
 	var b strings.Builder
 	fmt.Fprintln(&b, problem.Headline(open, now))
 	for _, e := range m.ended[:min(len(m.ended), maxListed)] {

@@ -50,7 +50,7 @@ func openKeeper(conf site.Config, stores *storage, pod *pod, began time.Time, ta
 	}
 	own := pod.reportKeys()
 	seed, _ := binary.Append(nil, binary.BigEndian, own[0]) // the size is fixed
-	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister}
+	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister, numbering.WebhookRegister}
 	k := &keeper{pod: pod, log: log}
 	k.registers = persist.NewRegisters(persist.Config{
 		Stores: stores.Set, Keys: stores.keys, Memory: pod.Peer, View: pod.view, Log: log, Now: stores.clock.Earliest,
@@ -135,10 +135,10 @@ func (k *keeper) saveEntry(key [16]byte, value []byte, life time.Duration) error
 	return k.registers.Save(context.Background(), numbering.ListRegister, persist.Write{Key: key, Value: value, Life: life})
 }
 
-// keepSummary stores that somebody has had a summary, now if a store works.
-func (k *keeper) keepSummary(ctx context.Context, w persist.Write) {
-	if k != nil && k.registers.Save(ctx, numbering.SummaryRegister, w) != nil {
-		k.registers.SaveLater(numbering.SummaryRegister, w)
+// keep stores changes of registers, now if a store works.
+func (k *keeper) keep(ctx context.Context, kind byte, writes ...persist.Write) {
+	if k != nil && k.registers.Save(ctx, kind, writes...) != nil {
+		k.registers.SaveLater(kind, writes...)
 	}
 }
 

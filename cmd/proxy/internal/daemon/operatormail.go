@@ -13,12 +13,10 @@ import (
 	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/cluster/numbering"
-	"sluice/internal/problem"
-	"sluice/internal/problem/notice"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/problem/summary"
 	"sluice/internal/ui/brand"
 	"sluice/policy"
-	"sluice/store/seal"
 	"sluice/stream/wire"
 )
 
@@ -34,55 +32,11 @@ type staffMailer struct {
 	refusal atomic.Pointer[wire.Reply] // of the last notice, if no operator got it
 }
 
-// openNotices collects this pod's problems on a timer, and has operators told of them.
-func openNotices(m *staffMailer, status *statusPage, pod *pod, keys seal.Keys, phase *phase) service {
-	n := &notice.Notifier{
-		Pods: pod, Keys: keys, Look: status.lookAgain, Knock: m.knock,
-		Send: func(ctx context.Context, n notice.Notice) bool { return m.sendNotice(ctx, n.Subject(), n.Text()) },
-	}
-	isOn := func() bool {
-		c := m.site.Config().Console
-		return c.Notify && len(c.Operators) > 0 && !phase.stopping.Load()
-	}
-	pod.Handle(numbering.ProblemsCall, func(ctx context.Context, body []byte) []byte {
-		if !isOn() {
-			return nil // so the next pod writes
-		}
-		return n.Answer(ctx, body)
-	})
-	return service{
-		apply: func(*site.State) { m.refusal.Store(nil) },
-		run: phase.whileServing(func(ctx context.Context) {
-			process.Every(ctx, notice.Interval, func() {
-				if found := status.collect(ctx, report{isTimed: true}).Problems; isOn() && ctx.Err() == nil {
-					n.Round(ctx, found, time.Now().In(m.site.Zone("")))
-				}
-			})
-		}),
-		report: func(_ context.Context, r *report) {
-			if reply := m.refusal.Load(); reply != nil {
-				r.say(problem.NoticeFailed, "", "Put an address into console.operators that one of your servers accepts from the null sender, and reload.",
-					"The last mail about problems reached no operator: %d %s", reply.Code, reply.Enhanced)
-			}
-		},
-		gauges: status.writeGauges,
-	}
-}
-
-// lookAgain returns this pod's problems of this moment.
-func (s *statusPage) lookAgain(ctx context.Context) []problem.Problem {
-	ctx = context.WithoutCancel(ctx) // if the pod that asks gives up, no engine is blamed for it
-	found := s.collect(ctx, report{isTimed: true}).Problems
-	if slices.ContainsFunc(found, func(p problem.Problem) bool { return p.Severity == problem.Waiting || p.Code == problem.ServerDown }) {
-		return s.collect(ctx, report{isTimed: true}).Problems // the first has tried the servers that it lists as down
-	}
-	return found
-}
-
 func openSummaries(m *staffMailer, status *statusPage, pod *pod, keeper *keeper, phase *phase) service {
 	s := &summary.Sender{
 		Pods: pod.Peer, Readers: m.site.SummaryReaders, Count: m.site.Counter().Read,
-		Problems: status.gatherProblems, Keep: keeper.keepSummary,
+		Problems: status.gatherProblems,
+		Keep:     func(ctx context.Context, w persist.Write) { keeper.keep(ctx, numbering.SummaryRegister, w) },
 		Send: func(ctx context.Context, to string, s *summary.Summary) bool {
 			return m.send(ctx, to, s.Subject(), s.Text(), s.HTML()).Class() != 4
 		},
