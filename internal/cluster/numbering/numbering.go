@@ -18,7 +18,8 @@ const (
 	VoteRegister = 17 // reports: a vote on a campaign, or the record of a report
 	KeptRegister = 18 // internal/cluster/persist: the latest stamp, and marks that show whether Redis was emptied
 
-	PolicyRegister = 40 // internal/outgoing/mtasts: a domain's MTA-STS policy
+	PolicyRegister  = 40 // internal/outgoing/mtasts: a domain's MTA-STS policy
+	UsedKeyRegister = 41 // cmd/proxy: that a DKIM key has signed mail without its record
 
 	ToldRegister = 48 // quarantine: what earlier digests have listed
 
@@ -57,6 +58,7 @@ const (
 	ProblemsCall = 57 // internal/problem/notice: problems, and what operators know of them
 	FlowCall     = 58 // internal/problem/flow: when mail was last delivered
 	WebhookCall  = 59 // internal/problem/notice: the same for the webhook
+	TrafficCall  = 61 // cmd/proxy: take over the older process's messages of the last hour
 
 	CertificateCall = 60 // internal/cluster/acme: which certificate a pod wants, and whether it orders
 
