@@ -39,6 +39,7 @@ type Key struct {
 	Record    string // the text of its TXT record
 
 	seen atomic.Pointer[dkim.Result] // the last answer of the DNS; nil: it has not been asked
+	used atomic.Bool                 // see NoteUse
 }
 
 // ParseKey reads a key file. Its errors say what the file has instead, and never quote it.

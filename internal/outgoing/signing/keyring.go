@@ -82,6 +82,17 @@ func (r *Keyring) Sign(ctx context.Context, domain string, message [][]byte) ([]
 	return fields, err
 }
 
+// NoteUse records that mail depends on the keys with which Sign signs for a domain.
+func (r *Keyring) NoteUse(domain string) {
+	keys, _ := r.findKeys(domain)
+	for _, k := range choose(keys) {
+		k.used.Store(true)
+	}
+}
+
+// IsUsed reports whether NoteUse has been called for the key in this process.
+func (k *Key) IsUsed() bool { return k.used.Load() }
+
 // findKeys returns the keys of a domain, or of its nearest parent in the same tenant. A domain that
 // is nobody's is the author only of our own mail, which may use the keys of any parent. The set is nil
 // unless some of the keys were added.

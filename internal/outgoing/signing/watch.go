@@ -39,6 +39,7 @@ func (r *Keyring) Succeed(old *Keyring) {
 		for _, o := range old.byDomain[k.Domain] {
 			if o.Selector == k.Selector && o.Record == k.Record {
 				k.seen.Store(o.seen.Load())
+				k.used.Store(o.used.Load())
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"slices"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
@@ -9,12 +10,14 @@ import (
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/outgoing/signing"
 	"sluice/internal/vault/vaultmail"
+	"sluice/policy"
 	"sluice/stream"
+	"sluice/stream/wire"
 )
 
 // prepareRelay returns the settings of outgoing mail but for its chain, and adds what that chain needs to shared.
 func (p *Proxy) prepareRelay(c site.Config, shared *assemble.Shared) stream.Relay {
-	relay := stream.Relay{Prepare: inTurn(departureSteps(c, shared.Written))}
+	relay := stream.Relay{Prepare: inTurn(departureSteps(c, shared.Written, p.site.Policy))}
 	if len(c.Relay.Encrypt) > 0 {
 		relay.CopyFor = c.Ciphers.Directory.FindName
 	}
@@ -34,13 +37,13 @@ type departureStep func(context.Context, *stream.Departure) error
 
 // departureSteps returns the steps in their order. One that replaces content must come before one that
 // signs it.
-func departureSteps(c site.Config, written *correspondents.Book) (steps []departureStep) {
+func departureSteps(c site.Config, written *correspondents.Book, inForce func() *policy.Snapshot) (steps []departureStep) {
 	if len(c.Relay.Encrypt) > 0 {
 		steps = append(steps, c.Ciphers.Directory.EncryptCopies)
 	}
 	steps = append(steps, stampSteps(written)...)
 	if len(c.Relay.DKIM) > 0 || c.Provision.Route != "" {
-		steps = append(steps, signWith(c.Keyring))
+		steps = append(steps, signWith(c.Keyring, inForce))
 	}
 	return steps
 }
@@ -61,7 +64,8 @@ func inTurn(steps []departureStep) func(context.Context, *stream.Departure) erro
 }
 
 // signWith returns the departureStep that signs. It is the last.
-func signWith(keys *signing.Keyring) departureStep {
+func signWith(keys *signing.Keyring, inForce func() *policy.Snapshot) departureStep {
+	isAway := func(to wire.Path) bool { return inForce().Route(to.Domain()) == nil }
 	return func(ctx context.Context, d *stream.Departure) error {
 		for _, c := range d.Copies {
 			if c.Refusal.Code != 0 {
@@ -70,6 +74,10 @@ func signWith(keys *signing.Keyring) departureStep {
 			fields, err := keys.Sign(ctx, d.Author.Domain, append([][]byte{c.Fields}, c.Content...))
 			if err != nil {
 				return err
+			}
+			// A sign-in link or a digest for one of our own servers arrives without the key's record.
+			if len(fields) > 0 && (d.Provenance.Direction != policy.OwnMail || slices.ContainsFunc(c.To, isAway)) {
+				keys.NoteUse(d.Author.Domain)
 			}
 			c.Fields = append(fields, c.Fields...)
 		}

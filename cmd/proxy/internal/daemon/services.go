@@ -126,7 +126,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"resealing", openResealing(conf, stores, archive, log)},
 		{"settings", settings},
 		{"TLSA records", openTLSPolicy(here, certificates, phase)},
-		{"signing", openSigning(here, log)},
+		{"signing", openSigning(here, pod, keeper, phase, log)},
 		{"encryption", openEncryption(here)},
 		{"fingerprints", fingerprints},
 		{"link lists", links},

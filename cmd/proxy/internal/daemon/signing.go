@@ -1,26 +1,96 @@
 package daemon
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/VictoriaMetrics/metrics"
 
+	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/outgoing/signing"
 	"sluice/internal/problem"
 )
 
-func openSigning(here *site.Site, log *slog.Logger) service {
+func openSigning(here *site.Site, pod *pod, keeper *keeper, phase *phase, log *slog.Logger) service {
+	used := &usedKeys{pod: pod, keeper: keeper}
 	return service{
-		apply:    func(next *site.State) { followKeys(here, next) },
-		run:      func(ctx context.Context) { here.Config().Keyring.Watch(ctx, log) }, // it leads to all later ones
-		problems: func() []problem.Problem { return signingProblems(here.Config().Keyring) },
+		apply: func(next *site.State) { followKeys(here, next) },
+		run: func(ctx context.Context) {
+			var running sync.WaitGroup
+			defer running.Wait()
+			running.Go(func() { here.Config().Keyring.Watch(ctx, log) }) // it leads to all later ones
+			phase.whileServing(func(ctx context.Context) {
+				share := func() { used.share(ctx, here.Config().Keyring) }
+				process.Every(ctx, shareUseEvery, share)
+				share() // for the next process
+			})(ctx)
+		},
+		problems: func() []problem.Problem { return signingProblems(here.Config().Keyring, used.has) },
 		gauges:   func(w io.Writer) { writeSigningGauges(w, here.Config().Keyring) },
+	}
+}
+
+const (
+	// shareUseEvery is how often pods learn which keys without a record have signed mail: every 2 s.
+	shareUseEvery = 2 * time.Second
+	// useLife is how long a process that starts can learn that: 30 days. Then the next signature tells it.
+	useLife = 30 * 24 * time.Hour
+)
+
+// usedKeys knows on which keys without a record mail depends, at this pod, at another, or before a restart.
+type usedKeys struct {
+	pod    *pod
+	keeper *keeper
+	shared sync.Map // has the keys of the registers that were found or written
+}
+
+func registerOf(k *signing.Key) [16]byte {
+	sum := sha256.Sum256([]byte(k.Name() + " " + k.Record))
+	return [16]byte(sum[:])
+}
+
+func (u *usedKeys) has(k *signing.Key) bool {
+	_, isShared := u.shared.Load(registerOf(k))
+	return isShared || k.IsUsed()
+}
+
+func (u *usedKeys) share(ctx context.Context, keys *signing.Keyring) {
+	faults := slices.DeleteFunc(keys.Faults(), func(f signing.Fault) bool {
+		_, isShared := u.shared.Load(registerOf(f.Key))
+		return isShared || !f.Signs
+	})
+	if len(faults) == 0 {
+		return
+	}
+	var registers [][16]byte
+	for _, f := range faults {
+		registers = append(registers, registerOf(f.Key))
+	}
+	var writes []persist.Write
+	for i, value := range u.pod.GetEach(bytes.Repeat([]byte{numbering.UsedKeyRegister}, len(registers)), registers) {
+		if len(value) > 0 {
+			u.shared.Store(registers[i], true)
+		} else if faults[i].Key.IsUsed() {
+			writes = append(writes, persist.Write{Key: registers[i], Value: []byte{1}, Life: useLife})
+		}
+	}
+	if len(writes) > 0 {
+		u.keeper.keep(ctx, numbering.UsedKeyRegister, writes...)
+	}
+	for _, w := range writes {
+		u.pod.Put(numbering.UsedKeyRegister, w.Key, w.Value, w.Life)
+		u.shared.Store(w.Key, true)
 	}
 }
 
@@ -41,30 +111,33 @@ func followKeys(here *site.Site, next *site.State) {
 const namedKeys = 3
 
 // signingProblems returns the lines of the status page about keys that the DNS does not confirm.
-func signingProblems(keys *signing.Keyring) (all []problem.Problem) {
-	names := map[bool][]string{}
+func signingProblems(keys *signing.Keyring, isUsed func(*signing.Key) bool) (all []problem.Problem) {
+	var used, unused, waiting []string
 	for _, f := range keys.Faults() {
-		names[f.Signs] = append(names[f.Signs], f.Key.Name()+" ("+f.Reason+")")
-	}
-	list := func(names []string) string {
-		if len(names) > namedKeys {
-			return fmt.Sprintf("%s and %d more", strings.Join(names[:namedKeys], ", "), len(names)-namedKeys)
+		switch name := f.Key.Name() + " (" + f.Reason + ")"; {
+		case !f.Signs:
+			waiting = append(waiting, name)
+		case isUsed(f.Key):
+			used = append(used, name)
+		default:
+			unused = append(unused, name)
 		}
-		return strings.Join(names, ", ")
 	}
-	const remedy = `Publish what "sluice dkim records" prints. Sluice looks again within an hour, and at a reload.`
-	if len(names[true]) > 0 {
+	say := func(code problem.Code, subject, what string, names []string) {
+		if len(names) == 0 {
+			return
+		}
+		if what += strings.Join(names[:min(len(names), namedKeys)], ", "); len(names) > namedKeys {
+			what += fmt.Sprintf(" and %d more", len(names)-namedKeys)
+		}
 		all = append(all, problem.Problem{
-			Code: problem.DKIMUnconfirmed,
-			What: "Signatures may fail, as the DNS does not confirm " + list(names[true]), Remedy: remedy,
+			Code: code, Subject: subject, What: what,
+			Remedy: `Publish what "sluice dkim records" prints. Sluice looks again within an hour, and at a reload.`,
 		})
 	}
-	if len(names[false]) > 0 {
-		all = append(all, problem.Problem{
-			Code: problem.DKIMPending,
-			What: "Not in use until the DNS confirms it: " + list(names[false]), Remedy: remedy,
-		})
-	}
+	say(problem.DKIMUnconfirmed, "", "Signatures may fail, as the DNS does not confirm ", used)
+	say(problem.DKIMPending, "unused", "Before you send mail through Sluice: the DNS does not confirm ", unused)
+	say(problem.DKIMPending, "", "Not in use until the DNS confirms it: ", waiting)
 	return all
 }
 

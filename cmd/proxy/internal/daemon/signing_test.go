@@ -13,6 +13,7 @@ import (
 	"sluice/config"
 	"sluice/dns"
 	"sluice/internal/outgoing/signing"
+	"sluice/internal/problem"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
@@ -126,6 +127,38 @@ func makeSigningKey(t *testing.T, algorithm string) string {
 
 func (h *smartHost) hasProblem(words string) bool {
 	return strings.Contains(fmt.Sprint(h.status.report(h.t.Context()).Problems), words)
+}
+
+func TestKeyWithoutRecordIsAdviceUntilMailDependsOnIt(t *testing.T) {
+	more := fmt.Sprintf("dkim: [{domain: x.test, selector: r, key: %q}]", makeSigningKey(t, signing.RSA))
+	h := startSmartHost(t, more)
+	smtptest.Await(t, smtptest.Patience, "the status line", func() bool { return h.hasProblem("does not confirm") })
+	want := func(when string, code problem.Code) {
+		t.Helper()
+		if all := h.status.report(t.Context()).Problems; all[0].Code != code && (code != problem.DKIMPending || all[0].Severity != problem.Advice) {
+			t.Errorf("%s: %v", when, all)
+		}
+	}
+	want("at the start", problem.DKIMPending)
+	own := []byte("From: sluice@x.test\r\nSubject: Sign in\r\n\r\nlink\r\n")
+	if h.server.Deliver(t.Context(), policy.Mailbox{}, policy.Mailbox{Local: "b", Domain: "x.test"}, own); !bytes.Contains(h.last(), []byte("DKIM-Signature")) {
+		t.Error("our own mail is not signed")
+	}
+	want("after our own mail to our own server", problem.DKIMPending)
+	h.send("out", "a@x.test", "From: a@x.test\r\n\r\ntext\r\n", "b@z.test")
+	want("after outgoing mail", problem.DKIMUnconfirmed)
+	if _, err := h.reload(); err != nil {
+		t.Fatal(err)
+	}
+	want("after a reload", problem.DKIMUnconfirmed)
+
+	// Another process has the same key, and only the registers in common.
+	keys, other := mustLoad(t, h.options.Source).Keyring, &usedKeys{pod: h.pod}
+	go keys.Watch(t.Context(), h.log)
+	smtptest.Await(t, smtptest.Patience, "the other process's knowledge", func() bool {
+		other.share(t.Context(), keys)
+		return other.has(keys.Keys()[0])
+	})
 }
 
 func TestSigning(t *testing.T) {
