@@ -24,6 +24,7 @@ func (c *certificates) openACME(conf site.Config, stores *storage, pod *pod, pha
 		return service{}
 	}
 	c.looked = make(chan struct{})
+	began := stores.clock.Machine()
 	c.manager = &acme.Manager{Stores: stores.Set, Keys: stores.keys, Pods: pod.Peer, Log: c.log, Now: stores.clock.Machine, Changed: func() {
 		c.reloading.Lock()
 		defer c.reloading.Unlock()
@@ -40,7 +41,7 @@ func (c *certificates) openACME(conf site.Config, stores *storage, pod *pod, pha
 				return errNoChainYet
 			}
 		},
-		report: func(_ context.Context, r *report) { reportACME(c.manager.State(), stores.clock.Machine(), r) },
+		report: func(_ context.Context, r *report) { reportACME(c.manager.State(), began, stores.clock.Machine(), r) },
 		gauges: func(w io.Writer) {
 			end := 0.0 // so that the alerts of an expiring certificate also tell of a missing one
 			if s := c.manager.State(); s.Issued {
@@ -51,18 +52,29 @@ func (c *certificates) openACME(conf site.Config, stores *storage, pod *pod, pha
 	}
 }
 
-func reportACME(s acme.State, now time.Time, r *report) {
-	end := s.Certificate.Leaf.NotAfter
+// firstOrderWait is how long the lack of a first certificate is only advice: a day. A new site's names may not be in the DNS
+// yet, and mail flows with the self-signed one.
+const firstOrderWait = 24 * time.Hour
+
+func reportACME(s acme.State, began, now time.Time, r *report) {
+	end, failing := s.Certificate.Leaf.NotAfter, problem.Problem{Code: problem.ACMEFailing}
+	if !s.Issued {
+		if failing.Since = began; now.Sub(began) < firstOrderWait {
+			failing.Severity = problem.Advice
+		}
+	}
 	switch {
 	case !s.Issued:
-		r.say(problem.ACMEFailing, "self-signed", "Mail flows, but browsers and senders that follow MTA-STS reject it. An order takes up to 2 minutes.",
+		failing.Subject = "self-signed"
+		r.add(failing, "Mail flows, but browsers and senders that follow MTA-STS reject it. An order takes up to 2 minutes.",
 			"There is no certificate from the CA yet; a self-signed one is used")
 	case s.Due && end.Sub(now) < certificateWarning:
 		r.add(problem.Problem{Code: problem.CertificateExpires, Subject: "acme", Severity: problem.CriticalIf(!now.Before(end))},
 			"Sluice goes on trying to renew it.", "The certificate from the CA ends on %s", end.Format(time.DateOnly))
 	}
 	if s.Failure != nil {
-		r.say(problem.ACMEFailing, "order", "This host must reach the CA, and port 80 of each name must lead to acme.address. The next attempt is on "+
+		failing.Subject = "order"
+		r.add(failing, "This host must reach the CA, and port 80 of each name must lead to acme.address. The next attempt is on "+
 			s.Retry.UTC().Format("2 January at 15:04 UTC")+"; \"sluice reload\" brings it forward, unless the CA has asked for the pause.",
 			"The order of a certificate has failed: %s", strings.TrimSuffix(s.Failure.Error(), "."))
 	}
