@@ -158,17 +158,20 @@ func (c *Counter) collect() {
 	c.fresh = map[cell]*Row{}
 	c.adding.Unlock()
 	for at, row := range fresh {
-		day := DayOf(time.Unix(at.day*daySeconds, 0))
-		s := c.series[day]
-		if s == nil {
-			s = &series{id: newID(), open: Table{}}
-			c.series[day] = s
-		}
+		s := c.seriesOf(DayOf(time.Unix(at.day*daySeconds, 0)))
 		s.open.rowOf(All).Add(row)
 		if at.tenant != All {
 			s.open.rowOf(at.tenant).Add(row)
 		}
 	}
+}
+
+// seriesOf returns the series of a day, which it adds if there is none. Call it with mu held.
+func (c *Counter) seriesOf(day string) *series {
+	if c.series[day] == nil {
+		c.series[day] = &series{id: newID(), open: Table{}}
+	}
+	return c.series[day]
 }
 
 // closeBatches packs the open batches that can be written now, and those of past days. So while the stores
@@ -205,7 +208,11 @@ func (c *Counter) closeBatch(s *series) {
 }
 
 func (c *Counter) encodeBatch(rows packed) []byte {
-	return (&object{header{Began: c.began.Unix()}, rows}).encode()
+	began := c.began
+	if !c.Durable() { // then only HandOver encodes, with mu held
+		began = c.since
+	}
+	return (&object{header{Began: began.Unix()}, rows}).encode()
 }
 
 // drop forgets the batches of a series up to a number. Call it with mu held.

@@ -4,19 +4,20 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"sluice/internal/cluster/numbering"
 )
 
 // A pod that stops while no store works passes its batches to another, which stores them under their own names. So
 // none counts twice. The call has the version, and then the name and the content of each batch, each behind its length.
-// The answer is the version, or empty if the pod does not take them.
+// The answer is the version, or empty if the pod does not take them. A pod without stores adds them to its own.
 
 // maxHanded is the most that a pod holds for others: 12 MiB, so that it can pass them on in one call with its own.
 const maxHanded = 12 << 20
 
 // HandOver passes the counts that no store has to another pod, and reports whether one has taken them. Call it
-// if the last Flush has failed.
+// if the last Flush has failed, or if there are no stores.
 func (c *Counter) HandOver(ctx context.Context) bool {
 	if c.config.Pods == nil {
 		return false
@@ -28,6 +29,11 @@ func (c *Counter) HandOver(ctx context.Context) bool {
 		}
 		for _, taken := range c.config.Pods.Call(ctx, numbering.BatchesCall, body, pod.Name) {
 			if len(taken) > 0 {
+				if !c.Durable() { // the other pod has them under its own series, so readers would count them twice
+					c.mu.Lock()
+					clear(c.series)
+					c.mu.Unlock()
+				}
 				return true
 			}
 		}
@@ -55,7 +61,7 @@ func (c *Counter) encodeUnstored() []byte {
 // takeBatches answers the call of HandOver.
 func (c *Counter) takeBatches(_ context.Context, body []byte) []byte {
 	r, batches := reader{data: slices.Clone(body)}, map[string][]byte{}
-	if r.number() != version || !c.Durable() {
+	if r.number() != version {
 		return nil
 	}
 	for len(r.data) > 0 {
@@ -74,8 +80,37 @@ func (c *Counter) takeBatches(_ context.Context, body []byte) []byte {
 	if c.stopped.Load() || size > maxHanded {
 		return nil
 	}
-	maps.Copy(c.handed, batches)
+	if c.Durable() {
+		maps.Copy(c.handed, batches)
+	} else if !c.adopt(batches) {
+		return nil
+	}
 	return []byte{version}
+}
+
+// adopt counts the batches of another pod as this one's, all or none. Call it with mu held.
+func (c *Counter) adopt(batches map[string][]byte) bool {
+	days, since := map[string]Table{}, c.since
+	for name, content := range batches {
+		day := parseListing([]string{name}).batches[0].day
+		if days[day] == nil {
+			days[day] = Table{}
+		}
+		o, err := decodeObject(content)
+		if err != nil || days[day].addPacked(o.rows, everyRow) != nil {
+			return false
+		}
+		if began := time.Unix(o.Began, 0); began.Before(since) {
+			since = began
+		}
+	}
+	for day, t := range days {
+		for tenant, row := range t {
+			c.seriesOf(day).open.rowOf(tenant).Add(row)
+		}
+	}
+	c.since = since
+	return true
 }
 
 // putHanded writes the batches of other pods, those of a series in the order of their numbers.

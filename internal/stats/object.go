@@ -134,6 +134,15 @@ func (o *object) encode() []byte {
 	return append(appendField([]byte{version}, head), o.rows...)
 }
 
+func decodeObject(content []byte) (*object, error) {
+	o, r := new(object), reader{data: content}
+	if r.number() != version || json.Unmarshal(r.field(), &o.header) != nil {
+		return nil, errFormat
+	}
+	o.rows = r.data
+	return o, nil
+}
+
 // fetch returns objects by name, from the cache or the stores. The error says why some are missing.
 func (c *Counter) fetch(ctx context.Context, names ...string) (map[string]*object, error) {
 	all := map[string]*object{}
@@ -145,11 +154,10 @@ func (c *Counter) fetch(ctx context.Context, names ...string) (map[string]*objec
 	}
 	var mu sync.Mutex // guards all
 	missed, err := c.objects.Fetch(ctx, unread, func(i int, content []byte) error {
-		o, r := new(object), reader{data: content}
-		if r.number() != version || json.Unmarshal(r.field(), &o.header) != nil {
-			return errFormat
+		o, err := decodeObject(content)
+		if err != nil {
+			return err
 		}
-		o.rows = r.data
 		c.cache.Add(unread[i], o)
 		mu.Lock()
 		defer mu.Unlock()
