@@ -26,7 +26,9 @@ func runCounting(ctx context.Context, counter *stats.Counter, messages *mailcoun
 	running.Wait()
 	ctx, cancel := context.WithTimeout(context.Background(), leaveWait)
 	defer cancel()
-	if err := counter.Flush(ctx); err != nil && !counter.HandOver(context.Background()) { // calls have their own limit
+	err := counter.Flush(ctx)
+	isSafe := err == nil && counter.Durable() || counter.HandOver(context.Background()) // calls have their own limit
+	if err != nil && !isSafe {
 		log.Warn("the latest counts end with this process, as no store and no other pod has taken them", "error", err)
 	}
 }

@@ -1,0 +1,47 @@
+package daemon
+
+import (
+	"net"
+	"testing"
+	"time"
+
+	"sluice/cluster"
+	"sluice/internal/testkit/smtptest"
+)
+
+func TestLastHourOutlastsALiveUpgrade(t *testing.T) {
+	old := &pod{Peer: cluster.New(cluster.Config{})}
+	next := &pod{Peer: cluster.New(cluster.Config{Secrets: old.Secrets()})}
+	var before, after traffic
+	leaving := before.follow(old)
+	after.follow(next)
+	a, b := net.Pipe()
+	defer a.Close()
+	go func() { _ = old.Attach(a) }() // the other end has the error too
+	if err := next.Attach(b); err != nil {
+		t.Fatal(err)
+	}
+	smtptest.Await(t, smtptest.Patience, "the new process", func() bool { return old.findTwin() != "" })
+	now := time.Now()
+	before.add(now.Add(-2*time.Hour), 1000)
+	before.add(now.Add(-time.Minute), 800)
+	after.add(now, 8)
+	leaving.stop()
+	if hour, minute := after.last(now); hour != 808 || minute != 800 {
+		t.Errorf("%d in the hour, %d in the minute", hour, minute)
+	}
+	if hour, _ := before.last(now); hour != 0 {
+		t.Errorf("the older process still counts %d", hour)
+	}
+}
+
+func TestSumOfAnOlderReleaseFades(t *testing.T) {
+	var counts traffic
+	now := time.Now()
+	counts.spread(601, now.Add(-5*time.Hour), now)
+	for later, want := range map[time.Duration]int{0: 601, 30 * time.Minute: 301, time.Hour: 0} {
+		if hour, _ := counts.last(now.Add(later)); hour != want {
+			t.Errorf("after %v: %d", later, hour)
+		}
+	}
+}
