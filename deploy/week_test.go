@@ -79,10 +79,12 @@ func liveWithRecommendations(t *testing.T) {
 	w.wantRefusal("chmod 700 /etc/sluice; trap 'chmod 755 /etc/sluice' EXIT; "+w.manual.apply, "permission denied", "mode 755", "To give it back to Postfix")
 	out = w.run(w.manual.apply)
 	t.Log(out)
-	w.want(out, strings.Split(w.manual.protect+w.manual.back, "\n")...)
+	report := w.run("cat /etc/sluice/setup.txt")
+	w.want(report, strings.Split(w.manual.protect+w.manual.back, "\n")...)
 	w.want(out, strings.Split(regexp.MustCompile(`.* \|\| `).ReplaceAllString(w.manual.relay, ""), "\n")...) // setup knows the condition
 	const button = "Switch protection on"
-	w.want(out, "TAKEN AS", button)
+	w.want(report, "TAKEN AS")
+	w.want(out, button)
 	w.awaitLog("certificate from ACME in use", 1)
 	w.want(w.takeOver(out, newBrowser(t, roots)), button+"</button>")
 	w.awaitExamples()

@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"syscall"
@@ -83,15 +83,14 @@ func (c *setupCommand) Run(a *app) error {
 	if !c.Apply {
 		return plan.Propose(a.stdout)
 	}
-	ctx, stop := catchInterrupt(a.ctx)
-	err = plan.Apply(ctx, a.stdout)
-	stop()
-	pattern, folders := plan.FoldersToLearn()
-	if err != nil && !errors.Is(err, setup.ErrWithoutLLM) || len(folders) == 0 {
-		return err
+	plan.Learn = func(ctx context.Context, folders []string, out io.Writer) error {
+		within := *a
+		within.ctx, within.stdout = ctx, out
+		return (&learnCommand{Folders: folders, adminFlags: adminFlags{Config: setup.ConfigFile}}).Run(&within)
 	}
-	fmt.Fprintf(a.stdout, "\nLearning from %s. Sluice runs even if this fails or you end it; \"sluice learn\" does it again.\n", pattern)
-	return errors.Join(err, (&learnCommand{Folders: folders, adminFlags: adminFlags{Config: setup.ConfigFile}}).Run(a))
+	ctx, stop := catchInterrupt(a.ctx)
+	defer stop()
+	return plan.Apply(ctx, a.stdout)
 }
 
 // catchInterrupt lets a signal end the context in place of the program, which can then take back what it has written.

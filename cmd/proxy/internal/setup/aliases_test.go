@@ -18,7 +18,7 @@ func TestSetupTakesTheAliasesOfOnePerson(t *testing.T) {
 	h.outputs["postmap -s hash:/v"] += "boss@y.test\tlee\nmoved\tann@y.test\n@other.test\tann@y.test\nown@other.test\town@other.test\nvia@y.test\town@other.test\n"
 	h.outputs["postalias -s hash:/a"] = strings.ReplaceAll("@: @\nann.lee: ann\nlee: Ann.Lee\nmoved: cleo\nold: moved\nteam: ann,cleo\nall: team\npostmaster: root\n"+
 		"rt: |/bin/rt\nnull: /dev/null\nlist: :include:/l\nfar: x@far.test\nnear: far\na: b\nb: a\ncleo: cleo\n", ": ", ":\t")
-	out := h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
+	h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
 	want := map[string]string{
 		"info@y.test": "ann@y.test", "boss@y.test": "ann@mx.y.test", "via@y.test": "own@other.test", "moved@mx.y.test": "ann@y.test",
 		"ann.lee@mx.y.test": "ann@mx.y.test", "lee@mx.y.test": "ann@mx.y.test", "old@mx.y.test": "cleo@mx.y.test",
@@ -26,7 +26,7 @@ func TestSetupTakesTheAliasesOfOnePerson(t *testing.T) {
 	if got := h.load(); !maps.Equal(got.Aliases, want) || !got.AliasesAtServer {
 		t.Errorf("aliases %v, at the server: %t", got.Aliases, got.AliasesAtServer)
 	}
-	wantWords(t, out, "7 addresses count as one person's")
+	wantWords(t, h.readReport(), "7 addresses count as one person's")
 }
 
 func TestSetupTakesNoAliasesBesideATableInLDAP(t *testing.T) {

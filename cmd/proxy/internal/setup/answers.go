@@ -293,6 +293,7 @@ type dialog struct {
 	out     io.Writer
 	answers *Answers
 
+	isBrief  bool // no question is printed once the input has ended
 	hasAsked bool
 }
 
@@ -314,7 +315,9 @@ func (d *dialog) ask(answer *string, question, usual string, mustType bool) erro
 		fmt.Fprint(d.out, prompt)
 		more := d.in.Scan()
 		if !more {
-			fmt.Fprintln(d.out)
+			if fmt.Fprintln(d.out); d.isBrief {
+				d.out = io.Discard
+			}
 		}
 		if err := d.in.Err(); err != nil {
 			return fmt.Errorf("read the answer for --%s: %w", f.flag, err)

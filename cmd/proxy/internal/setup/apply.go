@@ -36,20 +36,26 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 			"Its files are complete, and stay. Fix the cause, and run \"sluice setup --apply\" again.")
 	}
 	_ = os.Remove(p.host.path(answersFile)) // the configuration has the same
-	model := p.applyLLM(ctx, out)           // before the link, which expires
-	link, err := p.host.Run(ctx, nil, thisProgram, "console", "--config", p.host.path(ConfigFile))
+	out = io.MultiWriter(out, &p.printed)
+	model := p.applyLLM(ctx, out)
+	var junk, learning error
+	var ofJunk, ofLearning strings.Builder
+	if p.dovecot != nil {
+		junk = AddDovecot(ctx, p.host, &ofJunk)
+	}
+	if junk != nil {
+		junk = fmt.Errorf("the service runs, but without Junk filing. Fix this, and run \"sluice dovecot add\": %w", junk)
+	} else if pattern, folders := p.FoldersToLearn(); len(folders) > 0 && p.Learn != nil {
+		fmt.Fprintf(out, "Learning from %s. If you end it, \"sluice learn\" does it again.\n", pattern)
+		fmt.Fprintf(&ofLearning, "\nLearning from %s:\n", pattern)
+		learning = p.Learn(ctx, folders, &ofLearning)
+	}
+	link, err := p.host.Run(context.WithoutCancel(ctx), nil, thisProgram, "console", "--config", p.host.path(ConfigFile)) // last, as it expires
 	if err != nil {
 		link = fmt.Sprintf("none, as the service does not answer (%v)", err)
 	}
-	var junk error
-	if p.dovecot != nil {
-		junk = AddDovecot(ctx, p.host, out)
-	}
-	p.printNextSteps(out, w.made, found, strings.TrimSpace(link))
-	if junk != nil {
-		return errors.Join(fmt.Errorf("the service runs, but without Junk filing. Fix this, and run \"sluice dovecot add\": %w", junk), model)
-	}
-	return model
+	p.printOutcome(out, &outcome{made: w.made, found: found, junk: ofJunk.String(), learned: ofLearning.String(), link: strings.TrimSpace(link)})
+	return errors.Join(junk, model, learning)
 }
 
 // explain returns the error of Apply. It has the way back if Postfix has left port 25, as nothing listens there.

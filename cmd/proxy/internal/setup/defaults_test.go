@@ -20,7 +20,8 @@ func TestDefaultsProtect(t *testing.T) {
 			h := newHost(t)
 			a := h.answers()
 			a.Store = store
-			out := h.mustSetup(a, true, "")
+			h.mustSetup(a, true, "")
+			out := h.readReport()
 			wantWords(t, out, append(resolverCommands, "Recommended, if you meet", "moves tagged spam to Junk")...)
 			l := h.load()
 			if keeps := store != storeNothing; (l.Reports.Keep == 7*24*time.Hour) != keeps || strings.Contains(out, "reports.keep") != keeps {
@@ -278,7 +279,8 @@ func TestTimeZoneIsTheHosts(t *testing.T) {
 			if err := os.Symlink("../usr/share/zoneinfo/"+zone, h.path("/etc/localtime")); err != nil {
 				t.Fatal(err)
 			}
-			wantWords(t, h.mustSetup(h.answers(), true, ""), want)
+			h.mustSetup(h.answers(), true, "")
+			wantWords(t, h.readReport(), want)
 			if got := h.load().Digest.Zone; got != want {
 				t.Errorf("got %q", got)
 			}

@@ -45,7 +45,8 @@ func TestDovecotIsAddedOnlyIfWanted(t *testing.T) {
 			if strings.Contains(plan, dovecotInclude) != c.want || strings.Contains(plan, "--dovecot=yes") == c.want || h.has(dovecotFolder) {
 				t.Error(plan)
 			}
-			if out := h.mustSetup(Answers{}, true, ""); h.has(dovecotInclude) != c.want || strings.Contains(out, formatCommands(removeDovecot)) != c.want {
+			if out := h.mustSetup(Answers{}, true, ""); h.has(dovecotInclude) != c.want || strings.Contains(h.readReport(), formatCommands(removeDovecot)) != c.want ||
+				strings.Contains(out, "Dovecot now puts") != c.want {
 				t.Error(out)
 			}
 			if err := RemoveDovecot(t.Context(), &h.Host, io.Discard); err != nil {

@@ -22,6 +22,9 @@ import (
 
 // A Plan is what was found and answered, and so what Apply would do.
 type Plan struct {
+	// Learn is called by Apply with the folders of mail that the answers name. It may be nil.
+	Learn func(ctx context.Context, folders []string, out io.Writer) error
+
 	host     *Host
 	resolver *dns.Resolver // while the plan is made
 	answers  Answers
@@ -46,7 +49,8 @@ type Plan struct {
 	isWritten bool     // by an earlier run with the same answers
 	move      []string // commands that Postfix needs before Apply
 	notes     []string
-	problems  []string // each with its remedy; Apply does nothing while there is one
+	printed   strings.Builder // what is on the screen before the outcome
+	problems  []string        // each with its remedy; Apply does nothing while there is one
 }
 
 // NewPlan looks at the host and asks the open questions. It changes nothing. For Apply, the answers of the last plan count.
@@ -81,7 +85,7 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	p.mailFolder = p.findMailFolder()
 	p.clamd = p.findEngine(ctx, "clamd", a.Clamd, h.Clamd)
 	p.spamd = p.findEngine(ctx, "spamd", a.Spamd, h.Spamd)
-	if err := p.askAll(&dialog{in: bufio.NewScanner(in), out: out, answers: &p.answers}); err != nil {
+	if err := p.askAll(&dialog{in: bufio.NewScanner(in), out: io.MultiWriter(out, &p.printed), answers: &p.answers, isBrief: toApply}); err != nil {
 		return nil, err
 	}
 	if p.answers.Spamd == no {

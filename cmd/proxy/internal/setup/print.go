@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -128,76 +127,4 @@ func (p *Plan) printFindings(out io.Writer) {
 	for _, note := range p.notes {
 		fmt.Fprintf(out, "Note: %s\n", note)
 	}
-}
-
-// junkRule is that of mail-servers/microsoft-365.md.
-const junkRule = `New-TransportRule -Name "Tagged by Sluice" -HeaderContainsMessageHeader "X-Spam-Flag" -HeaderContainsWords "YES" -SetSCL 6`
-
-func (p *Plan) printNextSteps(out io.Writer, made []string, found []checked, link string) {
-	switch {
-	case p.isWritten && p.llm != nil:
-		fmt.Fprintf(out, "Sluice runs. %s is from an earlier setup, and stays as it is apart from llm.\n", ConfigFile)
-	case p.isWritten:
-		fmt.Fprintf(out, "Sluice runs. %s is from an earlier setup, and stays as it is.\n", ConfigFile)
-	default:
-		p.printFindings(out)
-		fmt.Fprintf(out, "\nSluice runs in shadow mode. These files are new:\n%s", formatCommands(made...))
-	}
-	var records []string
-	for _, c := range found {
-		switch {
-		case c.isPromise() && !c.Works:
-			fmt.Fprintf(out, "Fix this before the MX moves: %s\n", &c)
-		case c.Publish != "":
-			if !slices.Contains(records, c.Publish) { // two SPF records for one name make SPF fail
-				records = append(records, c.Publish)
-			}
-		case c.Record+c.LinkList != "" && c.Problem != "":
-			fmt.Fprintf(out, "Note: %s\n", &c)
-		case c.Severity == "warning":
-			fmt.Fprintf(out, "Note: %s\n", c.Message)
-		}
-	}
-	if !p.isMX {
-		records = append(records, "; last, and in place of the present MX records:")
-		for _, domain := range p.answers.Domains {
-			records = append(records, fmt.Sprintf("%s. IN MX 10 %s.", domain, p.hostname))
-		}
-	}
-	if len(records) > 0 {
-		fmt.Fprintf(out, "\nPublish these DNS records; \"sluice check-config --connect\" tells when they fit:\n%s", formatCommands(records...))
-	}
-	if p.server.isMicrosoft() {
-		fmt.Fprintf(out, "\nTagged spam stays in the inbox, unmarked, until you run this in Exchange Online PowerShell:\n%s", formatCommands(junkRule))
-	} else if !p.host.has(dovecotFolder) {
-		fmt.Fprintf(out, "\nThe rule that moves tagged spam to Junk is in your server's guide, in %s/mail-servers.\n", manual)
-	}
-	back := []string{"systemctl disable --now " + strings.Join(p.listUnits(), " ")}
-	switch relayhost := "[127.0.0.1]" + strings.TrimPrefix(p.relay, "127.0.0.1"); {
-	case !p.isBehind:
-		fmt.Fprintf(out, "\nTo have outgoing mail signed, give your server the smart host %s%s, with STARTTLS, the user \"server\" and the password in %s.\n", p.hostname, p.relay, relayPassword)
-		back = slices.Insert(back, 0, redirectFirst)
-	case p.postfix.settings["relayhost"] == "" || p.postfix.settings["relayhost"] == relayhost:
-		fmt.Fprintf(out, "\nThen let Postfix send through Sluice, which signs its mail:\n%s", formatCommands(
-			`[ -n "$(postconf -h relayhost)" ] || postconf -e `+quoteWord("relayhost="+relayhost), "postfix reload"))
-		back = slices.Concat(back, []string{formatUnsetRelayhost(relayhost)}, p.postfix.listReturn(p.server.Address))
-	default:
-		fmt.Fprintf(out, "\nPostfix keeps its relayhost, so its outgoing mail does not pass Sluice and is not signed by it: see %s/outgoing.md.\n", manual)
-		back = append(back, p.postfix.listReturn(p.server.Address)...)
-	}
-	if p.host.has(dovecotFolder) {
-		back = append(back, removeDovecot)
-	}
-	backUp := "the keys and settings:\n" + formatCommands("(umask 077; tar -C /etc -czf sluice-config.tar.gz sluice)")
-	if p.stores() { // systemd makes stateFolder a link, of which tar would save no data
-		backUp = "the store, /var/lib/private/sluice. Nobody can read it without " + backUp + formatCommands("tar -C /var/lib/private -czf sluice.tar.gz sluice")
-	}
-	fmt.Fprintf(out, "\nBack up %s\nThe way back:\n%s", backUp, formatCommands(back...))
-	protect := `press "Switch protection on" there. Without the console`
-	if !p.stores() { // a restart would undo the button
-		protect = "switch protection on in the file, as nothing is stored"
-	}
-	fmt.Fprintf(out, "\nThe console opens with a checklist. When the verdicts look right, %s:\n%s", protect,
-		formatCommands("sed -i 's/shadow: true/shadow: false/' "+ConfigFile, "sluice reload"))
-	fmt.Fprintf(out, "\nThis link signs you in to the console; \"sluice console\" prints another:\n%s", formatCommands(link))
 }

@@ -151,6 +151,9 @@ func (h *fakeHost) mustSetup(a Answers, apply bool, typed string) string {
 	return out
 }
 
+// readReport returns what the last setup has left in its file.
+func (h *fakeHost) readReport() string { return h.snapshot()[reportFile] }
+
 func (h *fakeHost) answers() Answers { return Answers{Domains: []string{"Y.test."}, Server: h.server} }
 
 func wantWords(t *testing.T, text string, words ...string) {
@@ -179,7 +182,8 @@ func TestPlanThenApplyThenAgain(t *testing.T) {
 	before[answersFile] = h.snapshot()[answersFile]
 	h.wantUnchanged(before)
 
-	wantWords(t, h.mustSetup(Answers{}, true, ""), "the record", "The way back", "Back up")
+	wantWords(t, h.mustSetup(Answers{}, true, ""), "the record", "Back up", reportFile)
+	wantWords(t, h.readReport(), "the record", "The way back", vaultKey, "shadow: false")
 	l, files := h.load(), h.snapshot()
 	if !l.Shadow || !l.Outgoing.Shadow || l.Quarantine != "vault" || len(l.Stores) != 1 || len(l.LinkLists) != 1 || l.Limits.MaxMessage != 10240000 || len(l.Keyring.Keys()) != 1 {
 		t.Error(files[ConfigFile])
@@ -344,6 +348,7 @@ func TestFailedStartFreesThePortAndCanBeRepeated(t *testing.T) {
 	before := h.snapshot()
 	delete(h.outputs, "systemctl start")
 	h.mustSetup(Answers{}, true, "")
+	before[reportFile] = h.readReport()
 	h.wantUnchanged(before)
 }
 
