@@ -166,3 +166,15 @@ func TestFailuresTellNothingOfTheURL(t *testing.T) {
 		}
 	}
 }
+
+// In prometheus/alertmanager#4108 each pod went on trying, and each then got through.
+func TestOnePodPostsWhenTheWebhookIsBack(t *testing.T) {
+	s := newSite(t)
+	posts := s.useWebhook()
+	s.isServerDown = true
+	s.pass(10*time.Minute, clamd)
+	*posts, s.isServerDown = nil, false
+	if s.pass(time.Hour, clamd); len(*posts) != 1 {
+		t.Error(*posts)
+	}
+}
