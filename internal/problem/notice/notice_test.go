@@ -253,3 +253,7 @@ func TestOldProblemIsToldAtTheNextRound(t *testing.T) {
 	s.pods[0].isSound, late.Since = true, s.now.Add(-time.Minute)
 	s.pass(2*Interval, late).want("Mail is waiting")
 }
+
+func TestRejectedMailIsNotCalledWaiting(t *testing.T) {
+	newSite(t).pass(2*time.Minute, problem.Problem{Code: problem.MailRefused, What: "mx rejects mail"}).want("Mail is bouncing: mx rejects mail")
+}

@@ -35,10 +35,13 @@ func (m Notice) topic() (event, word string, about []entry) {
 	switch {
 	case m.isNew:
 		about = slices.DeleteFunc(slices.Clone(m.open), func(e entry) bool { return e.ToldAs != "" && e.ToldAs == e.Due })
-		if about[0].Due == problem.Waiting {
-			return "problem", "Mail is waiting", about
+		switch {
+		case about[0].Due != problem.Waiting:
+			return "problem", "Problem", about
+		case about[0].Problem.Code == problem.MailRefused:
+			return "problem", "Mail is bouncing", about
 		}
-		return "problem", "Problem", about
+		return "problem", "Mail is waiting", about
 	case len(m.ended) > 0:
 		return "resolved", "Resolved", m.ended
 	}
