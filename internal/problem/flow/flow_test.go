@@ -314,6 +314,35 @@ func TestDeliveryOnAnotherPodEndsTheTrouble(t *testing.T) {
 	a.want()
 }
 
+func TestRepairWithoutMail(t *testing.T) {
+	for name, c := range map[string]struct {
+		replies []string
+		asked   int
+		want    []string
+	}{
+		"repaired":                    {[]string{diskFull, diskFull, delivered}, 3, nil},
+		"repaired, and no postmaster": {[]string{diskFull, unknown}, 2, nil},
+		"still broken":                {[]string{diskFull}, 4, []string{"mail_deferred"}},
+		"it fails only after DATA":    {[]string{delivered}, 1, []string{"mail_deferred"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, asked := newSite(t, 3, 0), 0
+			s.repeat(30, 2*time.Second, func(i int) { s.send(i%3, diskFull) })
+			s.repeat(12, Interval, func(int) {
+				s.Probe(s.policy, s.now, func(_ *policy.Route, to policy.Mailbox) wire.Reply {
+					if asked++; to.Domain != "t0.test" {
+						t.Errorf("asked for %s", to.Domain)
+					}
+					return parseReply(c.replies[min(asked, len(c.replies))-1])
+				})
+			})
+			if s.want(c.want...); asked != c.asked {
+				t.Errorf("asked %d times", asked)
+			}
+		})
+	}
+}
+
 func TestSilence(t *testing.T) {
 	s := newSite(t, 3, 0)
 	s.repeat(26*6, 10*time.Minute, func(i int) {

@@ -51,9 +51,7 @@ func (w *Watch) findTroubles(areScansStopped bool, isCut map[string]bool, routes
 		_, route := routes.Find(at.Route)
 		isExplained := t.failure.isOwn && areScansStopped || !t.failure.isOwn && !at.Outgoing && isCut[route]
 		if h.isExplained && !isExplained || !routes.has(at) { // it is repaired, even if no message has shown that yet
-			for _, wider := range [...]place{at, at.server(), at.site()} {
-				w.places[wider].spans = nil
-			}
+			w.forget(at)
 		} else {
 			found[at] = finding{t, isExplained, w.places[at.server()].delivered.Before(t.since)}
 		}
@@ -73,6 +71,13 @@ func (w *Watch) findTroubles(areScansStopped bool, isCut map[string]bool, routes
 		}
 	}
 	return found, silent
+}
+
+// forget ends the trouble of a place, and so what it has added to that of its server and its site. w.mu is held.
+func (w *Watch) forget(at place) {
+	for _, wider := range [...]place{at, at.server(), at.site()} {
+		w.places[wider].spans = nil
+	}
 }
 
 // has reports whether a place is still one of the settings in force.
@@ -184,7 +189,7 @@ func (r *Routes) setReach(p *problem.Problem, places []place, isWhole bool) {
 func describeTrouble(at place, t trouble) problem.Problem {
 	p := problem.Problem{
 		Code: problem.MailDeferred, Subject: at.Server, Since: t.since,
-		Remedy: "Senders try again, so no mail is lost yet. The server's own log says more. This ends when mail is delivered again.",
+		Remedy: "Senders try again, so no mail is lost yet. The server's own log says more. This ends soon after the repair, at the latest when mail is delivered.",
 	}
 	verb := "deferred"
 	if t.failure.isFinal {

@@ -38,6 +38,8 @@ type Watch struct {
 	silent   []place            // as of the last Tend
 	failing  *simplelru.LRU[uint64, failing]
 	routes   *Routes
+
+	probes map[string]probe // by server; they belong to Probe
 }
 
 // A failing is a mailbox, or a sender with a mailbox, whose mail has failed and not been delivered since.

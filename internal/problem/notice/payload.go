@@ -41,11 +41,7 @@ func newPayload(event, host string, now time.Time) payload {
 func (m Notice) payload(host, console string) payload {
 	event, word, _ := m.topic()
 	p := newPayload(event, host, m.now)
-	p.ID, p.Open = m.id(), m.listOpen()
-	for _, e := range m.ended {
-		e.Problem.Since = e.First
-		p.Resolved = append(p.Resolved, endedProblem{e.Problem, e.Seen})
-	}
+	p.ID, p.Open, p.Resolved = m.id(), m.listOpen(), m.listEnded()
 	p.Text = word + ": Sluice on " + host + "\n" + quote(m.Text()) + "\n"
 	if console != "" {
 		console += "/status"

@@ -51,7 +51,7 @@ func (m Notice) topic() (event, word string, about []entry) {
 // Subject returns the subject of the mail.
 func (m Notice) Subject() string {
 	_, word, about := m.topic()
-	subject := word + ": " + shorten(about[0].Problem.What)
+	subject := word + ": " + shorten(problem.Present([]problem.Problem{about[0].Problem}, m.now)[0].What)
 	if len(about) > 1 {
 		subject += fmt.Sprintf(" (and %d more)", len(about)-1)
 	}
@@ -64,7 +64,16 @@ func (m Notice) listOpen() []problem.Problem {
 		e.Problem.Since = e.First
 		open = append(open, e.Problem)
 	}
-	return open
+	return problem.Present(open, m.now)
+}
+
+func (m Notice) listEnded() []endedProblem {
+	ended := []endedProblem{}
+	for _, e := range m.ended {
+		e.Problem.Since = e.First
+		ended = append(ended, endedProblem{problem.Present([]problem.Problem{e.Problem}, m.now)[0], e.Seen})
+	}
+	return ended
 }
 
 // Text returns the notice as plain text.
@@ -72,10 +81,14 @@ func (m Notice) Text() string {
 	now, open := m.now, m.listOpen()
 	var b strings.Builder
 	fmt.Fprintln(&b, problem.Headline(open, now))
-	for _, e := range m.ended[:min(len(m.ended), maxListed)] {
-		fmt.Fprintf(&b, "\nResolved: %s\n(%s, from %s to %s)\n", e.Problem.What, e.Problem.Code, problem.Clock(e.First, now), problem.Clock(e.Seen, now))
+	for _, p := range m.listEnded()[:min(len(m.ended), maxListed)] {
+		fmt.Fprintf(&b, "\nResolved: %s\n(%s, from %s to %s)\n", p.What, p.Code, problem.Clock(p.Since, now), problem.Clock(p.Until, now))
 	}
 	for _, p := range open[:min(len(open), maxListed)] {
+		if p.Cause != "" {
+			fmt.Fprintf(&b, "Because of this: %s (%s)\n", p.What, p.Code)
+			continue
+		}
 		fmt.Fprintf(&b, "\nOpen: %s\n%s\n(%s, since %s)\n", p.What, p.Remedy, p.Code, problem.Clock(p.Since, now))
 	}
 	if more := max(len(open)-maxListed, 0) + max(len(m.ended)-maxListed, 0); more > 0 {

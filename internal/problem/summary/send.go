@@ -40,6 +40,7 @@ type Sender struct {
 	Readers  func() []Reader
 	Count    func(ctx context.Context, days []string, rows stats.Selection) stats.Result
 	Problems func(context.Context) []problem.Problem
+	OfTenant func(all []problem.Problem, tenant string) []problem.Problem // see problem.OfTenant
 	// Send reports whether the mail need not be sent again.
 	Send func(ctx context.Context, to string, s *Summary) bool
 	// Keep has the stores keep a change of a register, as tables lose their last minutes at a kill.
@@ -114,6 +115,10 @@ func (s *Sender) write(ctx context.Context, r Reader, monday time.Time, problems
 		return nil
 	}
 	sum.Incomplete = found.Lost || len(found.Silent) > 0 || found.Since.After(first)
-	sum.setProblems(problems())
+	all := problems()
+	if r.Tenant != stats.All {
+		all = s.OfTenant(all, r.Tenant)
+	}
+	sum.Problems, sum.More = all[:min(len(all), maxListed)], max(len(all)-maxListed, 0)
 	return sum
 }

@@ -8,7 +8,6 @@ import (
 	_ "embed"
 	"fmt"
 	"html/template"
-	"slices"
 	"strconv"
 	"time"
 
@@ -71,25 +70,6 @@ type Summary struct {
 
 // maxListed is how many problems a summary names: 10.
 const maxListed = 10
-
-// forAdmins has what a tenant's admins read of its problems. The operators' texts name hosts and commands.
-var forAdmins = map[problem.Code]problem.Problem{
-	problem.ServerDown:       {What: "One of your mail servers cannot be reached", Remedy: "Mail goes to your other servers, or waits with its senders."},
-	problem.DirectoryFailing: {What: "Your directory is not followed", Remedy: "The page Mailboxes says why."},
-	problem.MailboxInDoubt:   {What: "A mailbox may have a new holder", Remedy: "Say on the page Mailboxes whether it is the same person."},
-}
-
-// setProblems takes those of all that the reader may see.
-func (s *Summary) setProblems(all []problem.Problem) {
-	for _, p := range all {
-		if s.Tenant == stats.All {
-			s.Problems = append(s.Problems, p)
-		} else if own, ok := forAdmins[p.Code]; ok && p.Tenant == s.Tenant && !slices.Contains(s.Problems, own) {
-			s.Problems = append(s.Problems, own)
-		}
-	}
-	s.Problems, s.More = s.Problems[:min(len(s.Problems), maxListed)], max(len(s.Problems)-maxListed, 0)
-}
 
 // Subject returns the subject of the mail.
 func (s *Summary) Subject() string { return "Weekly summary for " + s.Title + ": " + s.Headline() }

@@ -43,6 +43,9 @@ func TestSummaries(t *testing.T) {
 		Problems: func(context.Context) []problem.Problem {
 			return []problem.Problem{{Code: problem.ServerDown, Tenant: "school", What: "<i>inner.test"}, {Code: problem.DirectoryFailing, Tenant: "firm"}}
 		},
+		OfTenant: func(all []problem.Problem, tenant string) []problem.Problem {
+			return problem.OfTenant(all, nil, tenant)
+		},
 		Send: func(_ context.Context, to string, s *Summary) bool {
 			if !isDown {
 				atKill = maps.Clone(stored)

@@ -17,7 +17,9 @@ import (
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/problem"
 	"sluice/internal/problem/flow"
+	"sluice/policy"
 	"sluice/stream"
+	"sluice/stream/wire"
 )
 
 // A mailFlow tells whether mail reaches the recipients' servers.
@@ -46,18 +48,25 @@ func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod) service
 					}
 				}
 			}
-			process.Every(ctx, flow.Interval, func() { f.watch.Tend(time.Now(), call) })
+			process.Every(ctx, flow.Interval, func() {
+				f.watch.Tend(time.Now(), call)
+				f.watch.Probe(f.site.Policy(), time.Now(), func(rt *policy.Route, to policy.Mailbox) wire.Reply {
+					ctx, cancel := context.WithTimeout(ctx, timedWait)
+					defer cancel()
+					return server.Ask(ctx, rt, to)
+				})
+			})
 		},
 		report: func(ctx context.Context, r *report) {
 			routes := f.watch.Routes(f.site.Policy())
-			servers := routes.ListServers(server.Servers())
-			waiting, isSpooled := spoolProblems(shelving.spoolStatus(), routes, servers)
-			r.Problems = append(r.Problems, waiting...)
 			ctx, cancel := context.WithTimeout(ctx, r.waitFor(causeWait))
 			defer cancel()
+			servers, tlsFaults := f.tryServers(ctx, server, routes)
+			waiting, isSpooled := spoolProblems(shelving.spoolStatus(), routes, servers)
+			r.Problems = append(r.Problems, waiting...)
 			isCut := maps.Clone(isSpooled)
 			for _, s := range servers {
-				f.reportServer(ctx, r, s, routes, isSpooled)
+				reportServer(r, s, tlsFaults[s.Address], routes, isSpooled)
 				for _, name := range s.Cut {
 					isCut[name] = true
 				}
@@ -71,10 +80,25 @@ func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod) service
 // causeWait is how long a report asks servers that are down for the cause: 500 ms in all. One whose TLS is wrong answers at once.
 const causeWait = 500 * time.Millisecond
 
+// tryServers returns the recipients' servers, after it has tried those that were down. It has what is wrong with their
+// TLS by address.
+func (f *mailFlow) tryServers(ctx context.Context, server mailServer, routes *flow.Routes) (_ []flow.Server, tlsFaults map[string]string) {
+	servers, tlsFaults := routes.ListServers(server.Servers()), map[string]string{}
+	for _, s := range servers {
+		if !s.Since.IsZero() && !s.Private {
+			tlsFaults[s.Address] = f.site.FindTLSFault(ctx, f.site.Policy().RouteNamed(s.Route), s.Address)
+		}
+	}
+	if len(tlsFaults) > 0 { // some may be back
+		servers = routes.ListServers(server.Servers())
+	}
+	return servers, tlsFaults
+}
+
 const serverDownForStaff = "Your mail is waiting: its server cannot be reached"
 
 // reportServer adds one of the recipients' servers, and what is wrong with it, to a pod's report.
-func (f *mailFlow) reportServer(ctx context.Context, r *report, s flow.Server, routes *flow.Routes, isSpooled map[string]bool) {
+func reportServer(r *report, s flow.Server, tlsFault string, routes *flow.Routes, isSpooled map[string]bool) {
 	peer := console.Peer{Name: s.Address, Detail: nameRoutes(s.Routes), State: "Answers", OK: s.Since.IsZero()}
 	if s.Connections > 0 {
 		peer.Value = strconv.Itoa(s.Connections)
@@ -95,10 +119,10 @@ func (f *mailFlow) reportServer(ctx context.Context, r *report, s flow.Server, r
 		peer.State = "Private address"
 		r.add(down, effect+"If the server is right, name it in the route in the configuration file. If not, choose another under Settings.",
 			"%s gets no mail: an admin chose it for the %s, and its address is a private one", s.Address, peer.Detail)
-	} else if cause := f.site.FindTLSFault(ctx, f.site.Policy().RouteNamed(s.Route), s.Address); cause != "" {
+	} else if tlsFault != "" {
 		peer.State = "No secure connection"
 		r.add(down, effect+"Correct the server's TLS, or choose a less strict tls for the "+peer.Detail+`: "may" needs no STARTTLS. `+
-			`"sluice check-config --connect" names the setting.`, "%s answers, but gets no mail: %s", s.Address, cause)
+			`"sluice check-config --connect" names the setting.`, "%s answers, but gets no mail: %s", s.Address, tlsFault)
 	} else if s.Refusal != "" {
 		peer.State = "Refuses sessions"
 		r.add(down, effect+"The server's own log says more.", `%s refuses every session: it says "%s"`, s.Address, flow.QuoteReply(s.Refusal))

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -108,12 +107,7 @@ func tellProblems(ctx context.Context, status *statusPage, ways []noticeWay) {
 	})
 }
 
-// lookAgain returns this pod's problems of this moment.
+// lookAgain returns this pod's problems of this moment. If the pod that asks gives up, no engine is blamed for it.
 func (s *statusPage) lookAgain(ctx context.Context) []problem.Problem {
-	ctx = context.WithoutCancel(ctx) // if the pod that asks gives up, no engine is blamed for it
-	found := s.collect(ctx, report{isTimed: true}).Problems
-	if slices.ContainsFunc(found, func(p problem.Problem) bool { return p.Severity == problem.Waiting || p.Code == problem.ServerDown }) {
-		return s.collect(ctx, report{isTimed: true}).Problems // the first has tried the servers that it lists as down
-	}
-	return found
+	return s.collect(context.WithoutCancel(ctx), report{isTimed: true}).Problems
 }

@@ -14,6 +14,7 @@ import (
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/persist"
+	"sluice/internal/problem"
 	"sluice/internal/problem/summary"
 	"sluice/internal/ui/brand"
 	"sluice/policy"
@@ -36,7 +37,10 @@ func openSummaries(m *staffMailer, status *statusPage, pod *pod, keeper *keeper,
 	s := &summary.Sender{
 		Pods: pod.Peer, Readers: m.site.SummaryReaders, Count: m.site.Counter().Read,
 		Problems: status.gatherProblems,
-		Keep:     func(ctx context.Context, w persist.Write) { keeper.keep(ctx, numbering.SummaryRegister, w) },
+		OfTenant: func(all []problem.Problem, tenant string) []problem.Problem {
+			return problem.OfTenant(all, m.site.Policy(), tenant)
+		},
+		Keep: func(ctx context.Context, w persist.Write) { keeper.keep(ctx, numbering.SummaryRegister, w) },
 		Send: func(ctx context.Context, to string, s *summary.Summary) bool {
 			return m.send(ctx, to, s.Subject(), s.Text(), s.HTML()).Class() != 4
 		},
