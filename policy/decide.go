@@ -149,6 +149,8 @@ type verdict struct {
 	firm   int64 // likewise, without Finding.Leeway
 	top    int64 // the largest single score
 	topped *Finding
+	// withheld are the grains that caps have kept out of score.
+	withheld int64
 
 	overlap     overlap
 	firmOverlap overlap
@@ -253,7 +255,7 @@ func (s *Snapshot) decide(c *Case) Disposition {
 	j.addMild(&would)
 	j.addMild(&real)
 	d := j.settle(&would, isNew, c)
-	c.Weight, c.Forecast = j.weight(&would, c.Personal.Sensitivity), Forecast{Action: d.Action, Rule: d.Rule, Threshold: d.Threshold}
+	c.Weight, c.Forecast = j.weight(&would, &real, c.Personal.Sensitivity), Forecast{Action: d.Action, Rule: d.Rule, Threshold: d.Threshold}
 	if s.Shadow(j.route, j.scope) {
 		return d.lowered(Disposition{Score: d.Score})
 	}

@@ -91,7 +91,8 @@ func (j judge) leewayOf(f *Finding, r *rule) int64 {
 // grantLeeway keeps a verdict's score below the threshold for rejection, if it needs points of Finding.Leeway to get there.
 func (j judge) grantLeeway(v *verdict) {
 	if reject := thresholdGrains(j.thresholds.reject); reject > 0 && v.score >= reject && v.firm < reject {
-		v.score = max(v.firm, reject-mildMargin)
+		capped := max(v.firm, reject-mildMargin)
+		v.score, v.withheld = capped, v.score-capped
 	}
 }
 
@@ -102,6 +103,7 @@ func (j judge) addMild(v *verdict) {
 		return
 	}
 	n := j.limitMild(g, v.score)
+	v.withheld += g.grains - n
 	if v.score += n; n > v.top {
 		v.top, v.topped = n, g.Finding
 	}

@@ -10,6 +10,10 @@ type Weight struct {
 	Exempt bool
 	// Sensitivity is the one in Case.Personal.
 	Sensitivity float64
+	// Withheld is how many more points the score would have without the caps of Finding.Mild and Finding.Leeway. Sure
+	// means that only these caps keep it below the threshold for rejection. Rules in shadow mode count for neither.
+	Withheld float64
+	Sure     bool
 }
 
 // Under returns the action that score leads to with the thresholds t, of which nil ones are never
@@ -32,9 +36,11 @@ func (w Weight) under(t thresholds, score int64) Action {
 	return w.Least
 }
 
-// weight returns the Weight for a verdict.
-func (j judge) weight(v *verdict, sensitivity float64) Weight {
-	w := Weight{Least: v.least, Exempt: v.trusted || j.released, Sensitivity: sensitivity}
-	w.Action = w.under(j.thresholds, v.score)
+// weight returns the Weight for the two verdicts of judge.begin.
+func (j judge) weight(would, real *verdict, sensitivity float64) Weight {
+	w := Weight{Least: would.least, Exempt: would.trusted || j.released, Sensitivity: sensitivity, Withheld: float64(real.withheld) / grainsPerPoint}
+	w.Action = w.under(j.thresholds, would.score)
+	reject := thresholdGrains(j.thresholds.reject)
+	w.Sure = !w.Exempt && real.score < reject && real.score+real.withheld >= reject && reject > 0
 	return w
 }
