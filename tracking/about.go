@@ -33,18 +33,33 @@ func (p *encoder) about(o *Outcome, findings, recipients int) {
 		if !is {
 			continue
 		}
-		bits := make([]byte, recipients/8+1)
-		for _, place := range places {
-			if place >= 0 && place < recipients {
-				bits[place/8] |= 1 << (place % 8)
-			}
-		}
 		p.number(p.word(aboutModule))
 		p.number(p.word(aboutRule))
 		p.score(0)
-		p.text(fmt.Sprintf(aboutFormat, i, recipients, hex.EncodeToString(bits)))
+		p.text(fmt.Sprintf(aboutFormat, i, recipients, writePlaces(places, recipients)))
 		p.text("")
 	}
+}
+
+// writePlaces returns a bit for each of so many recipients, in hexadecimal.
+func writePlaces(places []int, recipients int) string {
+	bits := make([]byte, recipients/8+1)
+	for _, place := range places {
+		if place >= 0 && place < recipients {
+			bits[place/8] |= 1 << (place % 8)
+		}
+	}
+	return hex.EncodeToString(bits)
+}
+
+func readPlaces(text string, recipients int) (places []int) {
+	bits, _ := hex.DecodeString(text) // what is damaged is about nobody
+	for place := range min(recipients, 8*len(bits)) {
+		if bits[place/8]>>(place%8)&1 != 0 {
+			places = append(places, place)
+		}
+	}
+	return places
 }
 
 // takeAbout moves About from the findings of a decoded entry to its field.
@@ -55,19 +70,13 @@ func (o *Outcome) takeAbout() {
 		var i, recipients int
 		var text string
 		_, err := fmt.Sscanf(o.Findings[last].Detail, aboutFormat, &i, &recipients, &text)
-		bits, _ := hex.DecodeString(text) // what is damaged is about nobody
 		if o.Findings = o.Findings[:last]; err != nil {
 			continue
 		}
 		if o.About == nil {
 			o.About = map[int][]int{}
 		}
-		o.About[i], isCut = nil, recipients != len(o.To)
-		for place := range min(len(o.To), 8*len(bits)) {
-			if bits[place/8]>>(place%8)&1 != 0 {
-				o.About[i] = append(o.About[i], place)
-			}
-		}
+		o.About[i], isCut = readPlaces(text, len(o.To)), recipients != len(o.To)
 	}
 	if isCut { // an earlier version has removed recipients for its visitor, so that the places would mislead
 		o.keepFindings(func(i int) bool { _, is := o.About[i]; return !is || o.Findings[i].Rule == o.Rule })

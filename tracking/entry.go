@@ -20,7 +20,7 @@ import (
 //	peer (length, bytes), HELO, reverse-path, size, score, threshold, code
 //	number of recipients; of each: address, tenant, code, verdict, rule, score, weight
 //	reply
-//	number of findings; of each: module, rule, score, detail, file; the last may stand for more (attempt.go, about.go, subject.go, outgoing.go, author.go)
+//	number of findings; of each: module, rule, score, detail, file; the last may stand for more (attempt.go, withheld.go, about.go, subject.go, outgoing.go, author.go)
 //	with entryHeld: hold, author, subject
 const (
 	entryNamed = 1 << iota // the id does not have our format
@@ -112,7 +112,8 @@ func (p *encoder) write(o *Outcome) {
 	}
 	p.text(o.Reply)
 	findings := o.Findings[:min(len(o.Findings), maxFindings)]
-	n := len(findings) + countAbout(o, len(findings)) + relayFindings(o, to)
+	withheld := listWithheld(to, held)
+	n := len(findings) + len(withheld) + countAbout(o, len(findings)) + relayFindings(o, to)
 	if hasAuthor(o) {
 		n++
 	}
@@ -134,6 +135,7 @@ func (p *encoder) write(o *Outcome) {
 	if needsAttempt(o) {
 		p.attempt(o)
 	}
+	p.withheld(withheld, len(to))
 	p.about(o, len(findings), len(to))
 	if needsSubject(o) {
 		p.subject(o)
@@ -273,6 +275,7 @@ func (r *decoder) body() bool {
 	o.takeRelay()
 	o.takeSubject()
 	o.takeAbout()
+	o.takeWithheld()
 	o.takeAttempt()
 	o.Hold, o.HeaderFrom = "", ""
 	if r.flags&entryHeld != 0 {

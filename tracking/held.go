@@ -50,7 +50,7 @@ func (a attempts) findRepeated(o *Outcome, again time.Duration) (kept attempt, r
 	waits, taken := false, false
 	for _, r := range o.To {
 		maphash.WriteComparable(&message, r.Address)
-		r.Score = 0 // it changes a little from one attempt to the next
+		r.Score, r.Weight.Withheld = 0, 0 // they change a little from one attempt to the next
 		maphash.WriteComparable(&result, r)
 		verdict := cmp.Or(r.Verdict, o.Verdict)
 		waits, taken = waits || verdict == "held", taken || verdict == "quarantined"
