@@ -38,7 +38,7 @@ type Addressee struct {
 	Scope       *policy.Scope
 	Disposition policy.Disposition
 	Weight      policy.Weight
-	Findings    []policy.Finding
+	Findings    []policy.Finding // with the points that count for it, as in the log
 }
 
 // parcel describes the message to the Destination of a route.
@@ -64,6 +64,8 @@ func (p *Parcel) Addressee(to wire.Path) Addressee {
 		a.Disposition, a.Weight = m.judgements[i].d, m.judgements[i].weight
 		a.Findings = slices.DeleteFunc(slices.Concat(m.findings, r.found, m.judgements[i].added),
 			func(f policy.Finding) bool { return !tx.concerns(f, i) })
+		c := tx.caseFor(policy.AtEnd, r.scope)
+		tx.setup.Policy.CountFor(&c, a.Findings)
 	}
 	return a
 }

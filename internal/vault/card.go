@@ -60,6 +60,9 @@ type Card struct {
 	ByRule   bool      `json:"by_rule,omitempty"` // a rule holds it, whatever its score
 	Score    float64   `json:"score,omitempty"`
 	Findings []Finding `json:"findings,omitempty"` // the first 200 are stored
+	// Withheld and Sure are those of policy.Weight.
+	Withheld float64 `json:"withheld,omitempty"`
+	Sure     bool    `json:"sure,omitempty"`
 
 	Attachments []string `json:"attachments,omitempty"` // their names; the first 200 are stored
 	Text        string   `json:"text,omitempty"`        // for the search, with hidden text; the first MaxText octets are stored
@@ -126,7 +129,7 @@ func (c Card) clip() Card {
 	for _, s := range []*string{&c.From, &c.Name, &c.Author, &c.Subject, &c.MessageID, &c.Reason, &c.Client.Helo} {
 		*s = clipText(*s, maxLine)
 	}
-	c.Score = clipScore(c.Score)
+	c.Score, c.Withheld = clipScore(c.Score), clipScore(c.Withheld)
 	c.Attachments = slices.Clone(c.Attachments[:min(len(c.Attachments), maxItems)])
 	for i, file := range c.Attachments {
 		c.Attachments[i] = clipText(file, maxWord)

@@ -49,6 +49,7 @@ func cardsOf(p *stream.Parcel, to []wire.Rcpt, counted bool) []vault.Card {
 			c.Envelope.Given = string(a.Given.Bytes())
 		}
 		c.Rule, c.Score, c.ByRule = a.Disposition.Rule, a.Disposition.Score, a.Weight.Least.Over(policy.Tag)
+		c.Withheld, c.Sure = a.Weight.Withheld, a.Weight.Sure
 		for _, f := range a.Findings {
 			c.Findings = append(c.Findings, vault.Finding{Module: f.Module, Rule: f.Rule, Score: f.Score, Detail: f.Detail, File: string(f.File)})
 		}

@@ -1,7 +1,9 @@
 package vaultmail
 
 import (
+	"context"
 	"io"
+	"math"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -10,6 +12,7 @@ import (
 
 	"sluice/filter"
 	"sluice/internal/vault"
+	"sluice/policy"
 	"sluice/stream/wire"
 )
 
@@ -86,5 +89,29 @@ func TestContentIsUnstuffed(t *testing.T) {
 		if got, err := io.ReadAll(message); err != nil || !slices.Equal(got, plain) {
 			t.Fatalf("%q has become %q, %v", plain, got, err)
 		}
+	}
+}
+
+// A guesser is a model that gives all mail 20 mild points.
+type guesser struct{}
+
+func (guesser) Name() string { return "learned" }
+
+func (guesser) CheckSender(_ context.Context, _ *filter.Session, _ *filter.Envelope, ch *filter.Channel) {
+	ch.Publish(policy.Finding{Rule: "learned.score", Score: 20, Mild: true})
+}
+
+// The history has the points that have counted, and both must give the same reason.
+func TestCardHasThePointsThatCounted(t *testing.T) {
+	t.Parallel()
+	r := startRig(t, options{engine: filter.Entry{Module: guesser{}}})
+	r.changePolicy(func(s *policy.Settings) { s.Thresholds.Reject = new(60.0) })
+	r.send("250 ", letter("offer", 0), "ann@y.test")
+	card, sum := r.await(vault.Held, "ann@y.test")[0].Card, 0.0
+	for _, f := range card.Findings {
+		sum += f.Score
+	}
+	if card.Score != 59.9 || math.Abs(sum-card.Score) > 1e-6 || card.Withheld != 10.1 || !card.Sure {
+		t.Errorf("%v points and %v withheld, sure is %t: %v", card.Score, card.Withheld, card.Sure, card.Findings)
 	}
 }
