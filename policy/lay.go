@@ -286,6 +286,9 @@ func (b *builder) intern(sc *Scope) *Scope {
 	if d := sc.values.Digest; d.At != nil || d.Zone != "" || d.To != "" {
 		fmt.Fprintf(h, " digest %t %q %q %q", d.At == nil, d.At, d.Zone, d.To)
 	}
+	if full := sc.values.Digest.Full; full != nil && *full {
+		fmt.Fprint(h, " full digest")
+	}
 	if sc.copies {
 		fmt.Fprint(h, " copies")
 	}

@@ -13,7 +13,7 @@ import (
 //	field                        merged
 //	Thresholds                   each of the four by itself
 //	Greylist                     mode and delay each by itself
-//	Digest                       times and zone each by itself; To is that of the last level
+//	Digest                       times, zone and Full each by itself; To is that of the last level
 //	SubjectMark, Contact, …      the more specific level's
 //	Rules                        by rule; in a rule each field by itself, Action with its Route
 //	UserRules                    all together; of two with one name, the more specific level's, without earlier Rules

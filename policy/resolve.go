@@ -34,6 +34,7 @@ type Digest struct {
 	At   []string // "08:00"; nil: not set; empty: never
 	Zone string   // "Europe/Berlin"; "": not set
 	To   string   // another address that gets it; it is not passed on to more specific levels
+	Full *bool    // each message has a row, also sure spam; nil: not set
 }
 
 // defaultDigest is when digests are sent if no level sets a time.
@@ -47,7 +48,7 @@ func (d *Digest) lay(own *Digest) {
 	if own.At != nil {
 		d.At = own.At
 	}
-	d.Zone, d.To = cmp.Or(own.Zone, d.Zone), own.To
+	d.Zone, d.To, d.Full = cmp.Or(own.Zone, d.Zone), own.To, cmp.Or(own.Full, d.Full)
 }
 
 // A Source says where in Settings the Level of a domain or a mailbox stands.

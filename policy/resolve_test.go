@@ -22,6 +22,7 @@ func TestEachSettingChangesTheID(t *testing.T) {
 		"Sensitivity":           {Sensitivity: "strict"},
 		"Digest.At":             {Digest: &Digest{At: []string{}}},
 		"Digest.Zone":           {Digest: &Digest{Zone: "Europe/Berlin"}},
+		"Digest.Full":           {Digest: &Digest{Full: new(true)}},
 		"Digest.To":             {Digest: &Digest{To: "a@y.test"}},
 		"Greylist.Mode":         {Greylist: Greylist{Mode: GreylistAll}},
 		"Greylist.Delay":        {Greylist: Greylist{Delay: time.Hour}},
@@ -157,10 +158,10 @@ func TestDigestsAndSensitivity(t *testing.T) {
 	settings.People = chooser{}
 	s := mustNew(t, settings)
 	for owner, want := range map[string]Values{
-		"bob@y.test":    {Digest: Digest{[]string{"08:00"}, "Europe/Berlin", ""}},
-		"office@y.test": {Digest: Digest{[]string{"08:00"}, "Europe/Berlin", "bob@y.test"}},
-		"bob@z.test":    {Digest: Digest{[]string{}, "Europe/Berlin", ""}, Sensitivity: "strict"},
-		"ann@z.test":    {Digest: Digest{[]string{"12:00"}, "Europe/Berlin", ""}, Sensitivity: "relaxed"},
+		"bob@y.test":    {Digest: Digest{[]string{"08:00"}, "Europe/Berlin", "", nil}},
+		"office@y.test": {Digest: Digest{[]string{"08:00"}, "Europe/Berlin", "bob@y.test", nil}},
+		"bob@z.test":    {Digest: Digest{[]string{}, "Europe/Berlin", "", nil}, Sensitivity: "strict"},
+		"ann@z.test":    {Digest: Digest{[]string{"12:00"}, "Europe/Berlin", "", nil}, Sensitivity: "relaxed"},
 	} {
 		if got := s.InForce(owner); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %+v, want %+v", owner, got, want)

@@ -45,3 +45,42 @@ func TestWeightOfExemptSender(t *testing.T) {
 		t.Errorf("an allowed sender's mail: %s", got)
 	}
 }
+
+func TestWhatCapsWithhold(t *testing.T) {
+	usual := Level{Thresholds: Thresholds{Tag: new(6.0), Reject: new(15.0)}}
+	with := func(change func(*Level)) Level { l := usual; change(&l); return l }
+	for name, c := range map[string]struct {
+		level                Level
+		others, leeway, mild float64
+		personal             Personal
+		withheld             float64
+		sure                 bool
+	}{
+		"below the cap":      {level: usual, others: 7, mild: 7},
+		"just below":         {level: usual, others: 7.95, mild: 7, withheld: 0.05},
+		"at the threshold":   {level: usual, others: 8, mild: 7, withheld: 0.1, sure: true},
+		"leeway":             {level: usual, others: 17, leeway: 5, withheld: 2.1, sure: true},
+		"both caps":          {level: usual, others: 17, leeway: 5, mild: 7, withheld: 9.1, sure: true},
+		"rejected":           {level: usual, others: 15, mild: 7, withheld: 7},
+		"a relaxed mailbox":  {level: usual, others: 9, mild: 7, personal: Personal{Sensitivity: 1.5}},
+		"an allowed sender":  {level: usual, others: 9, mild: 7, personal: Personal{Listing: Allowed}, withheld: 1.1},
+		"nothing is refused": {level: with(func(l *Level) { l.Thresholds.Reject = nil }), others: 12, mild: 7},
+		"a rule in shadow":   {level: with(func(l *Level) { l.Rules = map[string]RuleSetting{"learned.score": {Shadow: true}} }), others: 12, mild: 7},
+	} {
+		one := Case{Personal: c.personal, Findings: []Finding{
+			{Module: "learned", Rule: "learned.score", Score: c.mild, Mild: true}, {Module: "links", Rule: "links.a", Score: c.others, Leeway: c.leeway},
+		}}
+		if mustNew(t, Settings{Level: c.level}).Decide(&one); one.Weight.Withheld != c.withheld || one.Weight.Sure != c.sure {
+			t.Errorf("%s: %+v", name, one.Weight)
+		}
+	}
+}
+
+func TestFullDigestIsInherited(t *testing.T) {
+	s := mustNew(t, Settings{Level: Level{Digest: &Digest{Full: new(true)}}, Mailboxes: map[string]Level{
+		"ann@y.test": {Digest: &Digest{Zone: "Asia/Tokyo"}}, "bob@y.test": {Digest: &Digest{Full: new(false)}},
+	}})
+	if ann, bob := s.InForce("ann@y.test").Digest, s.InForce("bob@y.test").Digest; !*ann.Full || *bob.Full {
+		t.Errorf("Ann has %t, Bob %t", *ann.Full, *bob.Full)
+	}
+}

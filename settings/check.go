@@ -160,6 +160,8 @@ type Digests struct {
 	At   []string `json:"at"`   // "08:00"; none: never
 	Zone string   `json:"zone"` // "Europe/Berlin"; "": UTC
 	To   string   `json:"to"`   // another address that gets it; "": the mailbox itself
+	// Full gives each message a row, also sure spam. Nil: as at the level above.
+	Full *bool `json:"full,omitempty"`
 }
 
 func checkDigest(_, name, value string) (string, string, error) {

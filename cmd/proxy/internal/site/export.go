@@ -240,6 +240,9 @@ func (e *exporter) addDigest(l *exportedLevel, _ []settings.Record) {
 	if d.At != nil {
 		to["at"] = d.At
 	}
+	if d.Full != nil {
+		to["full"] = *d.Full
+	}
 	for key, text := range map[string]string{"zone": d.Zone, "to": d.To} {
 		if text != "" {
 			to[key] = config.Literal(text)
