@@ -87,17 +87,19 @@ func appendUnsent(all []unlisted, e *vault.Entry) []unlisted {
 	return append(all, unlisted{ID: e.ID, Box: e.Box, Time: e.Time, Expires: e.Expires})
 }
 
-// dropKnown removes the entries that the logbook has, or that are older than it can tell.
+// dropKnown removes the entries that the logbook has as listed or passed over, or that are older than it can tell.
 func (d *Desk) dropKnown(all []unlisted) []unlisted {
 	if len(all) == 0 {
 		return nil
 	}
 	known, oldest := make(map[uint64]bool, len(all)), d.oldestStored(d.Now())
 	for i := range all {
-		known[keyOfEntry(all[i].ID)] = false
+		known[keyOfEntry(all[i].ID)], known[keyOfPassed(all[i].ID)] = false, false
 	}
 	d.logbook.mark(known)
-	return slices.DeleteFunc(all, func(u unlisted) bool { return known[keyOfEntry(u.ID)] || u.Time.Before(oldest) })
+	return slices.DeleteFunc(all, func(u unlisted) bool {
+		return known[keyOfEntry(u.ID)] || known[keyOfPassed(u.ID)] || u.Time.Before(oldest)
+	})
 }
 
 // addToBacklog adds the places of those entries that no digest has listed.

@@ -32,11 +32,11 @@ func newEarly(mailbox string, plan Plan, at time.Time) *digest {
 	return &digest{mailbox: mailbox, plan: plan, due: at.Add(time.Second), early: true}
 }
 
-// dropNeedless removes the early digests without mail whose sender still tries, and those of mailboxes that have
+// dropNeedless removes the early digests without a row for mail whose sender still tries, and those of mailboxes that have
 // had enough.
 func (r *round) dropNeedless(digests []*digest) []*digest {
 	digests = slices.DeleteFunc(digests, func(g *digest) bool {
-		return !slices.ContainsFunc(g.held, func(h Held) bool { return h.Where == AtSender && !h.Stopped })
+		return !slices.ContainsFunc(g.held, func(h Held) bool { return h.Where == AtSender && !h.Stopped && !g.plan.onlyCounts(&h) })
 	})
 	sent := map[uint64]bool{}
 	for _, g := range digests {

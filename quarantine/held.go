@@ -5,10 +5,12 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
 	"sluice/internal/tenant/tenure"
+	"sluice/internal/ui/account"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/tracking"
@@ -62,6 +64,11 @@ type Held struct {
 	author   policy.Author
 	entry    *vault.Entry // nil: it is not in the vault
 	standing tenure.Standing
+
+	withheld float64 // these two are of policy.Weight
+	sure     bool
+	known    bool   // its recipient or the site knows its sender
+	sketch   uint64 // of its text (copies.go); 0: none
 }
 
 // AtSender is Held.Where for a message that waits with its sender.
@@ -91,16 +98,16 @@ const (
 	listed = 15 * 24 * time.Hour
 )
 
-const sayLooksLikeSpam = "It looks like spam."
-
 // heldFor returns the held message for one recipient of an outcome. ok is false if none is held.
 // The caller has to replace Rcpt, the address that the sender used, by its mailbox, and to set
 // Where if it is empty: then the message is in a quarantine mailbox.
-func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
+func heldFor(o *tracking.Outcome, place int) (h Held, ok bool) {
+	to := &o.To[place]
 	h = Held{
 		ID: o.Hold, Time: o.Time, Rcpt: tracking.QuoteAddress(to.Address), Subject: shown(o.Subject, subjectSize), Sender: tracking.QuoteAddress(o.From),
 		Rule: cmp.Or(to.Rule, o.Rule), Score: cmp.Or(to.Score, o.Score), Size: o.Size, peer: o.Peer, author: authorOf(o),
 		ByRule: to.Weight.Least.Over(policy.Tag), State: Waiting, Where: AtSender, Mail: o.ID, subject: o.Subject,
+		withheld: to.Weight.Withheld, sure: to.Weight.Sure,
 	}
 	if to.Erased {
 		h.Subject, h.subject = "", ""
@@ -110,7 +117,7 @@ func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
 		h.From = shown(tracking.QuoteAddress(o.Author), addressSize)
 	}
 	h.From = cmp.Or(h.From, shown(o.From, addressSize))
-	h.explain(o.Findings)
+	h.explain(findingsFor(o, place))
 	keeps := senderKeeps
 	switch cmp.Or(to.Verdict, o.Verdict) {
 	case "held":
@@ -124,16 +131,23 @@ func heldFor(o *tracking.Outcome, to *tracking.Recipient) (h Held, ok bool) {
 	return h, o.Hold != "" && to.Code < 500
 }
 
-// explain sets Reason and Phishing.
+// findingsFor returns an outcome's findings without those that are only about other recipients.
+func findingsFor(o *tracking.Outcome, place int) (own []tracking.Finding) {
+	if len(o.About) == 0 {
+		return o.Findings
+	}
+	for i, f := range o.Findings {
+		if places, is := o.About[i]; !is || slices.Contains(places, place) {
+			own = append(own, f)
+		}
+	}
+	return own
+}
+
+// explain sets what follows from the findings.
 func (h *Held) explain(findings []tracking.Finding) {
-	rule, isPhishing := tracking.Gravest(h.Rule, findings)
-	if h.ByRule {
-		rule = h.Rule
-	}
-	h.Reason = cmp.Or(tracking.Sentence(tracking.Explain(rule).Why), sayLooksLikeSpam)
-	if h.Phishing = isPhishing; isPhishing {
-		h.Reason += " " + tracking.PhishingWarning
-	}
+	a := account.Give(h.Rule, !h.ByRule, findings)
+	h.Reason, h.Phishing, h.known = a.Warn(tracking.Sentence(a.Why)), a.Phishing, slices.ContainsFunc(findings, knowsSender)
 }
 
 func later(a, b time.Time) time.Time {

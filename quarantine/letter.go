@@ -34,14 +34,20 @@ type letter struct {
 	AtSender int
 
 	Rows []row
-	More string // about messages without a row; "": all have one
+	More string // about messages for which there is no room; "": there are none
+	// Sure counts the sure spam, and SureLink leads to it. "": there is none.
+	Sure, SureLink string
 }
 
 // A row is one message of a digest.
 type row struct {
-	Name, Address, Subject, Link string
-	When                         string // and why it is held
-	Stopped                      string // "": its sender still tries
+	Name, Address, Subject string
+	When                   string // and why it is held
+	Stopped                string // "": its sender still tries
+	Copies                 string // about those that share the row; "": none does
+	// Review leads to a page that only asks. Suspected phishing has no Deliver.
+	Review, Deliver string
+	Phishing        bool
 	// These links are "" if no list entry would work for the sender, or the user may not make one.
 	AllowAndDeliver, Allow, Block string
 }
@@ -57,7 +63,7 @@ func (l *letter) Lists() bool {
 // Lead returns the first paragraph, for HTML with its buttons or for text with its links.
 func (l *letter) Lead(buttons bool) string {
 	again, want := "To try again, open its link.", "If you want one of these messages, open its link."
-	if buttons {
+	if buttons && slices.ContainsFunc(l.Rows, func(r row) bool { return !r.Phishing }) {
 		again, want = "To try again, press Deliver.", "If you want one of these messages, press Deliver."
 	}
 	if l.Undelivered == len(l.Rows) {
@@ -108,13 +114,9 @@ var (
 	asText = texttemplate.Must(texttemplate.New("text").Funcs(texttemplate.FuncMap{"wrap": wrap}).Parse(letterText))
 )
 
-const (
-	// maxRows is the largest number of messages in a digest: 50. Gmail cuts mail off at 102 kB.
-	maxRows = 50
-	// addressWidth is the longest address that a row shows whole: 40 characters, a line of a phone.
-	// Longer ones lose their beginning, as the domain at the end matters more.
-	addressWidth = 40
-)
+// addressWidth is the longest address that a row shows whole: 40 characters, a line of a phone.
+// Longer ones lose their beginning, as the domain at the end matters more.
+const addressWidth = 40
 
 // A digest lists held messages for one mailbox, the newest first.
 type digest struct {
@@ -127,7 +129,8 @@ type digest struct {
 
 // letter returns the template data for a digest.
 func (d *Desk) letter(g *digest) *letter {
-	n, zone, look := len(g.held), cmp.Or(g.plan.Zone, time.UTC), g.plan.Brand
+	laid := layOut(g.held, &g.plan)
+	n, zone, look := len(g.held)-laid.sure, cmp.Or(g.plan.Zone, time.UTC), g.plan.Brand
 	l := &letter{
 		Language: cmp.Or(language.Named(g.plan.Language), language.English), Palette: look.Palette(), Logo: look.Picture(),
 		Title: cmp.Or(look.Name, shown(g.plan.Title, nameSize)), Mailbox: g.mailbox, Zone: zone.String(), URL: d.Site.URL(),
@@ -136,28 +139,34 @@ func (d *Desk) letter(g *digest) *letter {
 	if l.Heading = l.Count("{n} messages are held for you", n); g.plan.To != "" {
 		l.Heading = l.Count("{n} messages are held for {1}", n, g.mailbox)
 	}
-	if n > maxRows {
-		l.More = l.Count("{n} more are held.", n-maxRows)
+	if laid.more > 0 {
+		l.More = l.Count("{n} more are held.", laid.more)
 	}
-	rows, _ := splitLikeliest(g.held, maxRows)
-	slices.Reverse(rows) // the oldest first
 	// The links also lead to the messages without a row, which no later digest lists.
-	reach, mayList := max(g.due.Sub(g.held[n-1].Time), 0), d.site.MayList(g.mailbox)
-	for i := range rows {
-		h := &rows[i]
-		t := token{due: g.due, reach: reach, key: h.key(), mailbox: g.mailbox}
+	t, mayList := token{due: g.due, reach: max(g.due.Sub(g.held[len(g.held)-1].Time), 0), mailbox: g.mailbox}, d.site.MayList(g.mailbox)
+	if laid.sure > 0 {
+		l.Sure, l.SureLink = l.Count("{n} more are almost certainly spam.", laid.sure), l.URL+d.pathToSure(t, 0)
+	}
+	for i, h := range laid.rows {
+		t.key = h.key()
 		sealed := d.Keys.SealText(linkPurpose, t.append(nil))
 		at := h.Time.In(zone)
 		when := l.Text("{1}, {2}", language.Capitalise(l.Weekday(at)), at.Format(atForm))
 		l.Rows = append(l.Rows, row{
 			Name: h.Name, Address: tail(h.From), Subject: cmp.Or(h.Subject, l.Text("(no subject)")),
-			When: l.Join(l.Text("{1}.", when), l.Text(h.Reason)),
-			Link: l.URL + backend.Deliver.Path(sealed),
+			When:   l.Join(l.Text("{1}.", when), l.Text(h.Reason)),
+			Review: l.URL + backend.Review.Path(sealed), Phishing: h.Phishing,
 		})
-		if mayList && d.AllowEntry(*h) != "" {
+		if !h.Phishing {
+			l.Rows[i].Deliver = l.URL + backend.Deliver.Path(sealed)
+		}
+		if h.copies > 0 {
+			l.Rows[i].Copies = l.Join(l.Count("{n} more like it are held.", h.copies), l.Text("Your choice here is only for this message and its sender."))
+		}
+		if mayList && !h.Phishing && h.copies == 0 && d.AllowEntry(*h.Held) != "" { // else only the page offers it
 			l.Rows[i].AllowAndDeliver, l.Rows[i].Allow = l.URL+backend.AllowAndDeliver.Path(sealed), l.URL+backend.Allow.Path(sealed)
 		}
-		if mayList && d.BlockEntry(*h) != "" {
+		if mayList && d.BlockEntry(*h.Held) != "" {
 			l.Rows[i].Block = l.URL + backend.Block.Path(sealed)
 		}
 		if h.IsUndelivered() {

@@ -110,8 +110,8 @@ Block: https://filter.example.test/q/block/TOKEN
 Photos
 from <photos@vogt.test>
 Monday, 14:05. Its links imitate the names of other sites. This may be phishing.
-Deliver: https://filter.example.test/q/TOKEN
 Block: https://filter.example.test/q/block/TOKEN
+Details: https://filter.example.test/q/review/TOKEN
 
 
 -- 
@@ -126,6 +126,7 @@ func TestDigestOfHostileMail(t *testing.T) {
 	w := newWorld(t, clockAt(at("15 08:00")))
 	for i := range 60 {
 		w.hold(at("14 09:00").Add(time.Duration(i)*time.Minute), ann, fmt.Sprint(i), func(o *tracking.Outcome) {
+			o.Size = 1 << i // so that none is a copy
 			o.Subject = "</td><script>x</script>{{.}}\r\nBcc: tom@school.test\r\n\r\n.\r\n\u202eevil\xff http://evil.test/login?a=b " + strings.Repeat("漢", 1<<10)
 			o.HeaderFrom = "\"><img src=x onerror=x>\n\u2067" + strings.Repeat("字", 20) + " <" + strings.Repeat("x", 60) + "@evil.test>"
 			o.From = strings.Repeat("x", 60) + "@evil.test" // so that it can be allowed
@@ -157,6 +158,17 @@ func TestDigestOfHostileMail(t *testing.T) {
 	}
 	if n := len(found["text/html"]); n > 102<<10 {
 		t.Errorf("HTML of %d octets: Gmail shows 102 kB", n)
+	}
+}
+
+func TestDigestOfCopiesIsNotCut(t *testing.T) {
+	w := newWorld(t, clockAt(at("15 08:00")))
+	for i := range 2 * maxRows {
+		w.hold(at("14 09:00"), ann, fmt.Sprint(i), func(o *tracking.Outcome) { o.Subject = fmt.Sprint(i/2, strings.Repeat("漢", subjectSize)) })
+	}
+	sendDigest(t, w)
+	if _, found := parts(t, w.sent[0].text); strings.Count(found["text/html"], "like it") != maxRows || len(found["text/html"]) > 102<<10 {
+		t.Errorf("HTML of %d octets: Gmail shows 102 kB", len(found["text/html"]))
 	}
 }
 

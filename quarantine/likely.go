@@ -3,21 +3,16 @@ package quarantine
 import (
 	"cmp"
 	"slices"
+
+	"sluice/tracking"
 )
 
-// splitLikeliest returns the n messages that their recipient is likeliest to want, the newest first, and the rest.
-// held has the newest first.
-func splitLikeliest(held []Held, n int) (likeliest, rest []Held) {
-	held = slices.Clone(held)
-	if len(held) <= n {
-		return held, nil
-	}
-	newest := func(a, b Held) int { return a.position().compare(b.position()) }
+// sortLikeliest puts those messages first that their recipient is likeliest to want. Scores count without their caps, at
+// which most spam would be level.
+func sortLikeliest(held []Held) {
 	slices.SortFunc(held, func(a, b Held) int {
-		return cmp.Or(cmp.Compare(a.rankDoubt(), b.rankDoubt()), cmp.Compare(a.Score, b.Score), b.Time.Compare(a.Time), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.rankDoubt(), b.rankDoubt()), cmp.Compare(a.Score+a.withheld, b.Score+b.withheld), a.Time.Compare(b.Time), cmp.Compare(a.ID, b.ID))
 	})
-	slices.SortFunc(held[:n], newest)
-	return held[:n:n], held[n:]
 }
 
 // rankDoubt orders messages by what outweighs their scores.
@@ -25,8 +20,21 @@ func (h *Held) rankDoubt() int {
 	switch {
 	case h.IsUndelivered(): // it is no spam
 		return 0
+	case h.known:
+		return 1
 	case h.Phishing:
-		return 2
+		return 3
 	}
-	return 1
+	return 2
 }
+
+// knowsSender reports whether a finding says that a message is from no stranger. Each needs a proven sender.
+func knowsSender(f tracking.Finding) bool {
+	return f.Rule == "replies.known" || f.Rule == "replies.answer" || f.Rule == "reputation.good"
+}
+
+// isSure reports whether a message is spam so surely that nobody need look at it.
+func (h *Held) isSure() bool { return h.sure && !h.known && h.State == Waiting && !h.IsUndelivered() }
+
+// onlyCounts reports whether the plan's digests give a message no row.
+func (p *Plan) onlyCounts(h *Held) bool { return !p.Full && h.isSure() }

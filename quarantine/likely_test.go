@@ -46,10 +46,10 @@ func TestFullDigestKeepsTheLikeliest(t *testing.T) {
 
 func TestWhatOutweighsScores(t *testing.T) {
 	held := []Held{
-		{ID: "phishing", Score: 1, Phishing: true}, {ID: "high", Score: 12}, {ID: "low", Score: 11},
-		{ID: "undelivered", Score: 20, Rule: "spool.expired", entry: new(vault.Entry)},
+		{ID: "phishing", Score: 1, Phishing: true}, {ID: "capped", Score: 11, withheld: 3}, {ID: "high", Score: 12}, {ID: "low", Score: 11},
+		{ID: "known", Score: 14, known: true}, {ID: "undelivered", Score: 20, Rule: "spool.expired", entry: new(vault.Entry)},
 	}
-	if first, rest := splitLikeliest(held, 1); subjects(first) != "undelivered" || subjects(rest) != "low high phishing" {
-		t.Error(subjects(first), subjects(rest))
+	if sortLikeliest(held); subjects(held) != "undelivered known low high capped phishing" {
+		t.Error(subjects(held))
 	}
 }

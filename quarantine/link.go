@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"sluice/internal/ui/backend"
 )
 
 // linkPurpose is the purpose for sealing links (package seal).
@@ -21,7 +23,7 @@ const maxOthers = 200
 //
 //	4 bytes    when the digest was due, in minutes since 1970
 //	2 bytes    how many minutes earlier its oldest message arrived; 65,535 (45 days): that or more
-//	8 bytes    Held.key of the message
+//	8 bytes    Held.key of the message; below sureKeys, the place in the digest's sure spam at which a list begins
 //	           the mailbox
 //
 // With a mailbox of 25 characters, the token has 90. Some mail programs break longer lines.
@@ -33,6 +35,15 @@ type token struct {
 }
 
 const tokenHead = 4 + 2 + 8
+
+// sureKeys is so small that no Held.key is below it, but for one in 10¹³.
+const sureKeys = 1 << 20
+
+// pathToSure returns the path of the link to the sure spam of a token's digest, from a place on.
+func (d *Desk) pathToSure(t token, place int) string {
+	t.key = uint64(place)
+	return backend.Deliver.Path(d.Keys.SealText(linkPurpose, t.append(nil)))
+}
 
 func (t *token) append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint32(b, uint32(t.due.Unix()/60))
@@ -66,16 +77,22 @@ type Link struct {
 	// Unknown means that Held is zero although the message may still be held: a pod or a store did not
 	// answer, or it was forgotten in a restart without stores, until its sender tries again.
 	Unknown bool
-	// Others are messages of the same digest that are still held and not released: the likeliest good
-	// ones, 200 at most.
+	// Others are messages of the same digest that are still held and not released: the copies of Held, then the
+	// likeliest good ones, 200 at most.
 	Others []Held
+	// Sure counts further messages that are sure spam, and SurePath leads to them. OfSure means that this is such a
+	// link: it has no Held, and Others are sure spam.
+	Sure     int
+	SurePath string
+	OfSure   bool
 
-	decided []Held // messages of the same digest that are released, no longer listed, or beyond maxOthers
+	further []Held // messages of the same digest that are still held, and not among Others
+	decided []Held // those that are released or no longer listed
 }
 
-// Find returns the message with an id, if the link shows it.
+// Find returns the message with an id, if the link leads to it.
 func (l *Link) Find(id string) (h Held, ok bool) {
-	for _, h := range append([]Held{l.Held}, l.Others...) {
+	for _, h := range slices.Concat([]Held{l.Held}, l.Others, l.further) {
 		if h.ID == id && id != "" {
 			return h, true
 		}
@@ -106,11 +123,11 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 	if !ok || d.Now().After(t.due.Add(d.longestHold())) {
 		return l, false, nil
 	}
-	l.Mailbox = t.mailbox
+	l.Mailbox, l.OfSure = t.mailbox, t.key < sureKeys
 	since := t.due.Add(-t.reach - 2*time.Minute) // the token has whole minutes
 	found, err := d.look(ctx, d.withVault(ctx, t.mailbox, since, t.due.Add(2*time.Minute)))
 	isLinked := func(h Held) bool { return h.key() == t.key }
-	if err == nil && d.Vault != nil && found.whole() && !slices.ContainsFunc(found.held, isLinked) && !slices.ContainsFunc(found.hidden, isLinked) {
+	if err == nil && d.Vault != nil && !l.OfSure && found.whole() && !slices.ContainsFunc(found.held, isLinked) && !slices.ContainsFunc(found.hidden, isLinked) {
 		found, err = d.look(ctx, d.withVault(ctx, t.mailbox, since, time.Time{})) // it may be dated later: see correctDate
 	}
 	for _, h := range found.held {
@@ -124,10 +141,39 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 			l.Others = append(l.Others, h)
 		}
 	}
-	var rest []Held
-	l.Others, rest = splitLikeliest(l.Others, maxOthers)
-	l.decided = slices.Concat(l.decided, rest, slices.DeleteFunc(found.hidden, func(h Held) bool { return !t.lists(&h) }))
+	if place := l.chooseOthers(&t, d.Site.Plan(t.mailbox)); l.Sure > 0 {
+		l.SurePath = d.pathToSure(t, place)
+	}
+	l.decided = append(l.decided, slices.DeleteFunc(found.hidden, func(h Held) bool { return !t.lists(&h) })...)
 	forgotten := found.since.After(t.due.Add(-t.reach)) && d.Now().Before(t.due.Add(senderKeeps))
 	l.Unknown = l.Held.ID == "" && (!found.whole() || forgotten)
 	return l, true, err
+}
+
+// chooseOthers leaves those in Others that the page of a token shows, and counts the sure spam that follows them. It
+// returns the place at which that begins.
+func (l *Link) chooseOthers(t *token, p Plan) (place int) {
+	sortLikeliest(l.Others)
+	var copies, listed, sure []Held
+	for _, h := range l.Others {
+		switch {
+		case p.onlyCounts(&h), l.OfSure && h.isSure():
+			sure = append(sure, h)
+		case h.isCopyOf(&l.Held):
+			copies = append(copies, h)
+		default:
+			listed = append(listed, h)
+		}
+	}
+	listed = append(copies, listed...)
+	if l.OfSure {
+		from := min(int(t.key), len(sure))
+		place = min(from+maxOthers, len(sure))
+		l.Others, l.further = sure[from:place], slices.Concat(listed, sure[:from], sure[place:])
+	} else {
+		n := min(len(listed), maxOthers)
+		l.Others, l.further = listed[:n], slices.Concat(listed[n:], sure)
+	}
+	l.Sure = len(sure) - place
+	return place
 }

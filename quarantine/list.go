@@ -284,7 +284,7 @@ func (d *Desk) look(ctx context.Context, s search) (l look, err error) {
 		}
 		for i := range found.Mail {
 			for j := range found.Mail[i].To {
-				rows.add(&found.Mail[i], &found.Mail[i].To[j])
+				rows.add(&found.Mail[i], j)
 			}
 		}
 		seen += len(found.Mail)
@@ -328,8 +328,9 @@ func (d *Desk) isPresentOwners(address, tenant string, at time.Time) bool {
 }
 
 // add adds an attempt for one recipient. The newest have to come first.
-func (r *rows) add(o *tracking.Outcome, to *tracking.Recipient) {
-	h, held := heldFor(o, to)
+func (r *rows) add(o *tracking.Outcome, place int) {
+	to := &o.To[place]
+	h, held := heldFor(o, place)
 	delivered := cmp.Or(to.Verdict, o.Verdict) == "delivered" && to.Code/100 == 2
 	if !held && !delivered || !r.desk.isPresentOwners(h.Rcpt, cmp.Or(to.Tenant, o.Tenant), o.Time) {
 		return
@@ -370,6 +371,7 @@ func (d *Desk) isHeld(h *Held) bool {
 	_, released := d.Records.Get(h.Rcpt, settings.Release, h.ID)
 	_, asked := d.Records.Get(h.Rcpt, settings.Ask, h.ID)
 	listing := d.listed(h)
+	h.known = h.known || listing == policy.Allowed
 	switch {
 	case deleted, listing == policy.Blocked && !h.IsUndelivered(), !h.Expires.IsZero() && !d.Now().Before(h.Expires):
 		return false

@@ -20,6 +20,8 @@ type Plan struct {
 	Brand    brand.Brand // its name stands in place of Title
 	// Members get the digest in place of the mailbox, which is their group, unless To is set.
 	Members []string
+	// Full gives each message a row, also sure spam and copies.
+	Full bool
 }
 
 // atForm is the format of Plan.At.

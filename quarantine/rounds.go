@@ -271,7 +271,9 @@ func (r *round) run(ctx context.Context) error {
 	if !r.whole {
 		r.leaves(incomplete)
 	}
-	if err := r.sendAll(ctx, slices.DeleteFunc(r.dropListed(planned), r.mustWait)); err != nil || len(early) == 0 {
+	planned = slices.DeleteFunc(r.dropListed(planned), r.mustWait)
+	r.addPassed(ctx, planned)
+	if err := r.sendAll(ctx, planned); err != nil || len(early) == 0 {
 		return err
 	}
 	return r.sendAll(ctx, slices.DeleteFunc(r.dropNeedless(r.dropListed(early)), r.mustWait))
@@ -339,7 +341,7 @@ func correctDate(at, due, now time.Time) time.Time {
 }
 
 // dropListed removes the messages that earlier digests have listed, and the digests that were sent or
-// have no other message.
+// have nothing to send or to pass over.
 func (r *round) dropListed(digests []*digest) []*digest {
 	known := map[uint64]bool{}
 	for _, g := range digests {
@@ -351,7 +353,7 @@ func (r *round) dropListed(digests []*digest) []*digest {
 	r.logbook.mark(known)
 	return slices.DeleteFunc(digests, func(g *digest) bool {
 		g.held = slices.DeleteFunc(g.held, func(h Held) bool { return known[h.key()] })
-		return len(g.held) == 0 || known[g.key()]
+		return known[g.key()] || !g.hasRows() && !slices.ContainsFunc(g.held, Held.IsStored)
 	})
 }
 

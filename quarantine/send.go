@@ -117,7 +117,8 @@ func (r *round) send(ctx context.Context, g *digest) (done result) {
 		}
 		return known.has(&h)
 	})
-	if len(g.held) == 0 {
+	if !g.hasRows() {
+		done.keys = append(done.keys, g.listPassed()...)
 		return done
 	}
 	var sent bool

@@ -42,7 +42,7 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 		ID: e.ID, Time: e.Time, From: shown(cmp.Or(c.Author, c.From, c.Envelope.From), addressSize),
 		Name: shown(c.Name, nameSize), Subject: shown(c.Subject, subjectSize), Rule: c.Rule, Score: c.Score, Size: c.Size,
 		Where: InVault, State: Waiting, Expires: e.Expires, Sender: c.Envelope.From, ByRule: c.ByRule, peer: c.Client.Addr.Addr(), entry: &e,
-		Mail: c.Tracking, subject: c.Subject,
+		Mail: c.Tracking, subject: c.Subject, withheld: c.Withheld, sure: c.Sure,
 	}
 	h.author.Address, _ = policy.ParseMailbox(cmp.Or(c.Author, c.From)) // an error means that there is none
 	h.author.Proof = proofs[c.Proof]

@@ -81,14 +81,17 @@ func (r *cardReader) readOne(ctx context.Context, e vault.Entry) {
 		return
 	}
 	e, err := r.access().Shelves.Load(ctx, e)
+	sketch := sketchText(e.Card.Text)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil {
 		r.failed = r.failed || !isUnreadable(err)
 		return
 	}
-	e.Card.Text, e.Card.Findings, e.Card.Attachments = "", nil, nil // a round may have many rows
-	switch h, ok := r.stored(e); {
+	h, ok := r.stored(e)
+	card := &h.entry.Card
+	h.sketch, card.Text, card.Findings, card.Attachments = sketch, "", nil, nil // a round may have many rows
+	switch {
 	case !ok: // the box may also have the mail of its present holder
 	case r.search.wants != nil && !r.search.wants(h.Rcpt):
 		r.unwanted[e.Box] = true

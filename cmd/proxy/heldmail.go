@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sluice/quarantine"
+	"sluice/tracking"
 )
 
 // These commands show and decide about held mail, as the console's page does.
@@ -104,7 +105,11 @@ func (c *heldListCommand) Run(a *app) error {
 		}
 		fmt.Fprint(out, "ID\tSINCE\tFOR\tFROM\tSUBJECT\tSTATE\n")
 		for _, h := range found.Held {
-			fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\t%s\n", h.ID, h.Time.Local().Format(time.DateTime), h.Rcpt, cmp.Or(h.From, "<>"), h.Subject, h.State)
+			state := string(h.State)
+			if h.Phishing {
+				state += ". " + tracking.PhishingWarning
+			}
+			fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\t%s\n", h.ID, h.Time.Local().Format(time.DateTime), h.Rcpt, cmp.Or(h.From, "<>"), h.Subject, state)
 		}
 	})
 }

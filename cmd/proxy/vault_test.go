@@ -118,3 +118,14 @@ func TestHeldCommandsReadAllPages(t *testing.T) {
 	wantCommand(t, "quarantine release none"+admin, exitFailed, "", "no such message")
 	wantCommand(t, "quarantine list"+admin, exitDone, "both", "Only the newest")
 }
+
+func TestHeldCommandsWarnOfPhishing(t *testing.T) {
+	const reason = "Its links imitate the names of other sites. This may be phishing."
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"held": [{"id": "lure", "state": "held", "phishing": true, "reason": "`+reason+`"}, {"id": "news", "state": "held"}]}`)
+	}))
+	defer server.Close()
+	admin := " --admin " + server.Listener.Addr().String()
+	wantCommand(t, "quarantine show lure"+admin, exitDone, reason, "")
+	wantCommand(t, "quarantine list"+admin, exitDone, "held. This may be phishing.\nnews", "")
+}

@@ -81,9 +81,7 @@ func (c *Pages) askRelease(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if page.Chosen == backend.AllowAndDeliver && page.Held.State == quarantine.Released {
-		page.Chosen = backend.Allow
-	}
+	mayPress := page.choose(c.offers(page.Link, page.Held, backend.Block))
 	for _, a := range LinkActions {
 		switch {
 		case !c.offers(page.Link, page.Held, a):
@@ -95,10 +93,31 @@ func (c *Pages) askRelease(q *web.Call) (any, error) {
 	}
 	// Whoever can only ask for the message must read that first.
 	asks := (page.Chosen == backend.Deliver || page.Chosen == backend.AllowAndDeliver) && c.Asks(holderOf(page.Link), page.Held)
-	page.Press = q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && !q.URL.Query().Has("language") &&
+	page.Press = mayPress && q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && !q.URL.Query().Has("language") &&
 		page.IsPossible() && !asks && slices.Contains(c.sessions.KnownDevice(q.Request), page.Mailbox)
 	return page, nil
 }
+
+// choose settles which button comes first, and reports whether that is what the person has tapped in the digest. For
+// suspected phishing it is Block or none, also with the Deliver of an earlier version's digest.
+func (p *releasePage) choose(mayBlock bool) (isTapped bool) {
+	tapped := p.Chosen
+	switch {
+	case p.Warns() && mayBlock:
+		p.Chosen = backend.Block
+	case p.Warns():
+		p.Chosen = backend.Review
+	case tapped == backend.Review:
+		p.Chosen = backend.Deliver
+	case tapped == backend.AllowAndDeliver && p.Held.State == quarantine.Released:
+		p.Chosen = backend.Allow
+		return true
+	}
+	return p.Chosen == tapped
+}
+
+// Warns reports whether Held is suspected phishing about which nobody has decided.
+func (p *releasePage) Warns() bool { return p.Held.Phishing && p.Held.State == quarantine.Waiting }
 
 // holderOf returns the person for whom a link was made: the mailbox's user. He has no other rights
 // here, because a link can be passed on.
@@ -108,7 +127,7 @@ func holderOf(l quarantine.Link) *web.Person {
 
 func (c *Pages) openLink(q *web.Call) (page *releasePage, err error) {
 	page = &releasePage{token: q.PathValue("link"), Chosen: backend.LinkAction(q.PathValue("act"))}
-	if !slices.Contains(LinkActions, page.Chosen) {
+	if !slices.Contains(LinkActions, page.Chosen) && (page.Chosen != backend.Review || q.Method == http.MethodPost) {
 		return nil, web.ErrOldLink
 	}
 	page.Link, err = c.MailFor(nil).open(q.Context(), page.token)

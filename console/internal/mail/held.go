@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"sluice/console/internal/heldmail"
@@ -32,6 +33,11 @@ type HeldPage struct {
 	Shelf   *heldmail.Shelf `json:"-"`
 	Mailbox string          `json:"-"` // the only one that the list is about; "": there may be several
 	Saved   *web.Note       `json:"-"`
+}
+
+// HasPhishing reports whether any of the messages is suspected phishing.
+func (p *HeldPage) HasPhishing() bool {
+	return slices.ContainsFunc(p.Held, func(h quarantine.Held) bool { return h.Phishing })
 }
 
 // queryOf returns the query of a request for a list, and the only mailbox that it is about, if any.

@@ -2,20 +2,26 @@ package mail
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
+	"sluice/internal/ui/account"
+	"sluice/internal/ui/language"
+	"sluice/policy"
 	"sluice/tracking"
 )
 
-// explainVerdict returns why a rule, or the score to which it has given most, decides about a message. It is worded to
-// follow "because".
-func explainVerdict(o *tracking.Outcome, rule string) string {
-	if o.Threshold == 0 || rule != o.Rule {
-		return cmp.Or(tracking.Explain(rule).Why, "a rule here does not allow it")
+// accountOf returns why a rule, or the score to which it has given most, decides about a message.
+func accountOf(o *tracking.Outcome, rule string) account.Account {
+	byScore := o.Threshold != 0 && rule == o.Rule
+	if i := slices.IndexFunc(o.To, func(to tracking.Recipient) bool { return to.Verdict == "" && to.Code < 400 }); i >= 0 && o.Ending() == tracking.Held {
+		byScore = !o.To[i].Weight.Least.Over(policy.Tag) // as in the quarantine: the threshold may have been another recipient's
 	}
-	gravest, _ := tracking.Gravest(rule, o.Findings)
-	return cmp.Or(tracking.Explain(gravest).Why, "it looked too much like spam")
+	return account.Give(rule, byScore, o.Findings)
 }
+
+// explainVerdict returns the reason in accountOf.
+func explainVerdict(o *tracking.Outcome, rule string) string { return accountOf(o, rule).Why }
 
 // forecastWords begin the reason of a message that shadow mode has let through.
 var forecastWords = map[tracking.Ending]struct{ atOnce, greylisted string }{
@@ -56,19 +62,17 @@ const doubtfulScore = 3
 
 // addWarnings sets Doubt and Phishing, so that a list can be reviewed without opening its messages.
 func (m *Message) addWarnings(o *tracking.Outcome) {
-	words, decided := &m.Reason, o.Rule
+	words, a := &m.Reason, accountOf(o, o.Rule)
 	if m.Ending == tracking.Delivered && m.Would == "" {
 		if o.Score < doubtfulScore {
 			return
 		}
-		words, decided = &m.Doubt, ""
+		if words, a = &m.Doubt, account.Give("", true, o.Findings); slices.ContainsFunc(o.Findings, func(f tracking.Finding) bool { return f.Score > 0 }) {
+			m.Doubt = language.Capitalise(a.Why)
+		}
 	}
-	gravest, isPhishing := tracking.Gravest(decided, o.Findings)
-	if words == &m.Doubt {
-		m.Doubt = strings.TrimSuffix(tracking.Sentence(tracking.Explain(gravest).Why), ".")
-	}
-	if m.Phishing = isPhishing && *words != "" && m.Ending != tracking.Waiting; m.Phishing {
-		*words += ". " + strings.TrimSuffix(tracking.PhishingWarning, ".")
+	if *words != "" && m.Ending != tracking.Waiting {
+		*words, m.Phishing = strings.TrimSuffix(a.Warn(*words+"."), "."), a.Phishing
 	}
 }
 

@@ -10,6 +10,8 @@ const (
 	AllowAndDeliver LinkAction = "allow-deliver"
 	Allow           LinkAction = "allow"
 	Block           LinkAction = "block"
+	// Review only shows a message with its buttons, also on a device that would press one by itself.
+	Review LinkAction = "review"
 )
 
 // Path returns the path of the link with a token: /q/TOKEN, or /q/block/TOKEN. The action is neither a parameter nor

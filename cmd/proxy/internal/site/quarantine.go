@@ -73,7 +73,7 @@ func (s *Site) Listed(mailbox, sender string, peer netip.Addr) policy.Listing {
 // Plan implements quarantine.Site.
 func (s *Site) Plan(owner string) quarantine.Plan {
 	d := s.Digest(owner)
-	p := quarantine.Plan{At: d.At, Zone: s.tenantIndex().zone(d.Zone), To: d.To, Members: s.digestMembers(owner)}
+	p := quarantine.Plan{At: d.At, Zone: s.tenantIndex().zone(d.Zone), To: d.To, Members: s.digestMembers(owner), Full: d.Full != nil && *d.Full}
 	if p.To != "" && s.leavesTenant(owner, p.To) {
 		p.To = ""
 	}
