@@ -122,9 +122,15 @@ func (c *Pages) filledDigest(q *web.Call, owner string) (d settings.Digests, err
 	if strings.HasPrefix(owner, policy.TenantOwner) && slices.Equal(d.At, now.At) {
 		d.At = own.At
 	}
+	d.Full = own.Full
+	if full := q.Form("full") == "true"; q.PostForm.Has("full") && full != isFull(now) {
+		d.Full = &full
+	}
 	d.To, err = imports.ReadOneAddress("digest", q.Form("to"), "A digest goes to one address.")
 	return d, err
 }
+
+func isFull(d *settings.Digests) bool { return d.Full != nil && *d.Full }
 
 // addFilledTLS adds the mode in the form of the servers. If only the mode was changed, the servers go on following the
 // configuration file.

@@ -174,6 +174,8 @@ func (v *view) Digest() string {
 	return strings.Join(v.Data.(*SettingsPage).Now.Digest.At, ", ")
 }
 
+func (v *view) IsDigestFull() bool { return isFull(v.Data.(*SettingsPage).Now.Digest) }
+
 func (v *view) DigestHint() string {
 	city := path.Base(cmp.Or(v.Data.(*SettingsPage).Now.Digest.Zone, "UTC"))
 	return "Time in " + strings.ReplaceAll(city, "_", " ") + ". Leave it empty to get no digest."
