@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -92,7 +91,7 @@ func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string,
 	}
 	run(order(network.SetCacheDisabled, network.SetCacheDisabledParams{CacheDisabled: true}),
 		order(page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: watch}))
-	shots, who, most := os.Getenv("SLUICE_SHOTS"), "", 0
+	who, most := "", 0
 	for _, s := range screens {
 		if now := s.role + s.of; now != who || s.role == "" {
 			run(order(network.ClearBrowserCookies, cdp.Empty{}))
@@ -140,15 +139,7 @@ func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string,
 				for _, check := range checks {
 					check(ctx, name)
 				}
-				if shots != "" {
-					png, err := chromedp.Run(ctx, chromedp.FullScreenshot(100))
-					if err != nil {
-						t.Fatal(err)
-					}
-					if err := os.WriteFile(filepath.Join(shots, name+".png"), png, 0o644); err != nil {
-						t.Fatal(err)
-					}
-				}
+				keepShot(t, ctx, name)
 			}
 		}
 	}
