@@ -43,6 +43,8 @@ type Finding struct {
 	// Leeway is how many of the message's points rest on the word of single persons, who may be wrong. These points can
 	// get it tagged or quarantined, but never lift its score to the threshold for rejection.
 	Leeway float64
+	// Withheld is how many points the module has kept out of Score, lest its rules together get a message rejected.
+	Withheld float64
 }
 
 // A Class names the setting that decides about a finding if the operator has set no action for its
@@ -152,9 +154,10 @@ type verdict struct {
 	// withheld are the grains that caps have kept out of score.
 	withheld int64
 
-	overlap     overlap
-	firmOverlap overlap
-	guesses     guesses // their points are not in score until addMild
+	overlap         overlap
+	firmOverlap     overlap
+	uncappedOverlap overlap
+	guesses         guesses // their points are not in score until addMild
 }
 
 // A judge decides one Case.
@@ -324,7 +327,11 @@ func (d Disposition) lowered(to Disposition) Disposition {
 // weigh adds one finding to v. r has the operator's settings for its rule.
 func (j judge) weigh(v *verdict, f *Finding, r *rule) {
 	n := v.guesses.add(f, f.grains(r), r.scored)
-	v.score += v.overlap.add(f, n)
+	counted, uncapped := v.overlap.add(f, n), n
+	if !r.scored {
+		uncapped += grains(f.Withheld)
+	}
+	v.score, v.withheld = v.score+counted, v.withheld+v.uncappedOverlap.add(f, uncapped)-counted
 	v.firm += v.firmOverlap.add(f, n-j.leewayOf(f, r))
 	if n > v.top {
 		v.top, v.topped = n, f

@@ -92,7 +92,7 @@ func (j judge) leewayOf(f *Finding, r *rule) int64 {
 func (j judge) grantLeeway(v *verdict) {
 	if reject := thresholdGrains(j.thresholds.reject); reject > 0 && v.score >= reject && v.firm < reject {
 		capped := max(v.firm, reject-mildMargin)
-		v.score, v.withheld = capped, v.score-capped
+		v.score, v.withheld = capped, v.withheld+v.score-capped
 	}
 }
 

@@ -10,8 +10,8 @@ type Weight struct {
 	Exempt bool
 	// Sensitivity is the one in Case.Personal.
 	Sensitivity float64
-	// Withheld is how many more points the score would have without the caps of Finding.Mild and Finding.Leeway. Sure
-	// means that only these caps keep it below the threshold for rejection. Rules in shadow mode count for neither.
+	// Withheld is how many more points the score would have without the caps of Finding.Mild, Leeway and Withheld.
+	// Sure means that only these caps keep it below the threshold for rejection. Rules in shadow mode count for neither.
 	Withheld float64
 	Sure     bool
 }

@@ -52,6 +52,7 @@ func TestWhatCapsWithhold(t *testing.T) {
 	for name, c := range map[string]struct {
 		level                Level
 		others, leeway, mild float64
+		cut                  float64
 		personal             Personal
 		withheld             float64
 		sure                 bool
@@ -61,6 +62,7 @@ func TestWhatCapsWithhold(t *testing.T) {
 		"at the threshold":   {level: usual, others: 8, mild: 7, withheld: 0.1, sure: true},
 		"leeway":             {level: usual, others: 17, leeway: 5, withheld: 2.1, sure: true},
 		"both caps":          {level: usual, others: 17, leeway: 5, mild: 7, withheld: 9.1, sure: true},
+		"a module's cap":     {level: usual, others: 7, cut: 2, mild: 7, withheld: 2, sure: true},
 		"rejected":           {level: usual, others: 15, mild: 7, withheld: 7},
 		"a relaxed mailbox":  {level: usual, others: 9, mild: 7, personal: Personal{Sensitivity: 1.5}},
 		"an allowed sender":  {level: usual, others: 9, mild: 7, personal: Personal{Listing: Allowed}, withheld: 1.1},
@@ -68,7 +70,7 @@ func TestWhatCapsWithhold(t *testing.T) {
 		"a rule in shadow":   {level: with(func(l *Level) { l.Rules = map[string]RuleSetting{"learned.score": {Shadow: true}} }), others: 12, mild: 7},
 	} {
 		one := Case{Personal: c.personal, Findings: []Finding{
-			{Module: "learned", Rule: "learned.score", Score: c.mild, Mild: true}, {Module: "links", Rule: "links.a", Score: c.others, Leeway: c.leeway},
+			{Module: "learned", Rule: "learned.score", Score: c.mild, Mild: true}, {Module: "links", Rule: "links.a", Score: c.others, Leeway: c.leeway, Withheld: c.cut},
 		}}
 		if mustNew(t, Settings{Level: c.level}).Decide(&one); one.Weight.Withheld != c.withheld || one.Weight.Sure != c.sure {
 			t.Errorf("%s: %+v", name, one.Weight)

@@ -192,9 +192,11 @@ func (b budget) take(f *policy.Finding, most float64) budget {
 
 // Publish publishes a trait, with as many of its points as are left.
 func (s *Sum) Publish(ch *filter.Channel, f policy.Finding) {
+	whole := f.Score
 	s.mu.Lock()
 	s.all = s.all.take(&f, Most)
 	s.mu.Unlock()
+	f.Withheld = whole - f.Score
 	ch.Publish(f)
 }
 
