@@ -47,6 +47,12 @@ func (a authenticator) Finish(context.Context) error {
 
 // score returns the points of each rule for a message. With nil domains nothing authenticates mail.
 func score(t *testing.T, message string, domains []string) map[string]float64 {
+	points, _ := scoreWithRest(t, message, domains)
+	return points
+}
+
+// scoreWithRest is score, and also returns the points that the limit has withheld.
+func scoreWithRest(t *testing.T, message string, domains []string) (points map[string]float64, withheld float64) {
 	checks := domains != nil
 	entries := []filter.Entry{{Module: filter.Content{}}, {Module: headers.Module{Authenticates: checks}}, {Module: links.Module{Authenticates: checks}}}
 	if checks {
@@ -66,13 +72,14 @@ func score(t *testing.T, message string, domains []string) map[string]float64 {
 		message = "Message-ID: <1@x.test>\n" + message
 	}
 	run.Write([]byte(strings.ReplaceAll("MIME-Version: 1.0\n"+message, "\n", "\r\n")))
-	points := map[string]float64{}
+	points = map[string]float64{}
 	for _, f := range run.Finish(t.Context()) {
+		withheld += f.Withheld
 		if f.Rule != "headers.no_date" {
 			points[f.Rule] += f.Score
 		}
 	}
-	return points
+	return points, withheld
 }
 
 func TestTemplate(t *testing.T) {
@@ -130,12 +137,13 @@ Content-Type: text/html
 --b--
 `
 	for _, domains := range [][]string{nil, {}} {
-		points, sum := score(t, message, domains), 0.0
+		points, withheld := scoreWithRest(t, message, domains)
+		sum := 0.0
 		for _, n := range points {
 			sum += n
 		}
-		if sum != traits.Most || len(points) < 11 {
-			t.Errorf("%v points, want %v: %v", sum, traits.Most, points)
+		if sum != traits.Most || len(points) < 11 || withheld <= 0 {
+			t.Errorf("%v points and %v withheld, want %v: %v", sum, withheld, traits.Most, points)
 		}
 	}
 }
