@@ -86,7 +86,7 @@ domain_settings: {BÜCHER.test: {thresholds: {reject: 10}, block: [spam.test]}, 
 		t.Error("a mailbox's choice has made a new policy")
 	}
 	ann, plan := head.now("ann@a.sub.test"), p.site.Plan("ann@a.sub.test")
-	if got := fmt.Sprint(ann.Sensitivity, *ann.Digest, plan.At, plan.Zone, []string{plan.To, plan.Title}); got != "strict{[09:00] Asia/Tokyo bob@school.test} [09:00] Asia/Tokyo [bob@school.test school]" {
+	if got := fmt.Sprint(ann.Sensitivity, *ann.Digest, plan.At, plan.Zone, []string{plan.To, plan.Title}); got != "strict{[09:00] Asia/Tokyo bob@school.test <nil>} [09:00] Asia/Tokyo [bob@school.test school]" {
 		t.Errorf("Ann has %s", got)
 	}
 	if plans := fmt.Sprint(p.site.Plans()); !strings.Contains(plans, "[09:00] Asia/Tokyo") || !strings.Contains(plans, "[08:00] Europe/Berlin") {
