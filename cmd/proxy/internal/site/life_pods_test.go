@@ -208,7 +208,7 @@ func (p *lifePod) file(shelf vault.Shelf, address, subject string) {
 		Envelope: vault.Envelope{From: "pat@partner.test", To: string(to.AppendAddress(nil))},
 	}
 	w := p.vault.Begin(shelf)
-	_, _ = io.WriteString(w, "Subject: "+subject+"\r\n\r\n") // Commit repeats an error
+	_, _ = io.WriteString(w, "Subject: "+subject+"\r\n\r\n"+card.Text+"\r\n") // Commit repeats an error
 	if _, err := w.Commit(context.Background(), card); err != nil {
 		p.life.fail("%v", err)
 	}
@@ -220,7 +220,8 @@ func (p *lifePod) file(shelf vault.Shelf, address, subject string) {
 // take is the recipients' server.
 func (l *life) take(_ context.Context, m stream.Sending) ([]wire.Reply, error) {
 	text, err := io.ReadAll(m.Content)
-	_, subject, _ := strings.Cut(strings.TrimSpace(string(text)), "Subject: ")
+	_, subject, _ := strings.Cut(string(text), "Subject: ")
+	subject, _, _ = strings.Cut(subject, "\r\n")
 	l.taken[subject] = string(m.To[0].To.Bytes())
 	return []wire.Reply{{Code: 250}}, err
 }
