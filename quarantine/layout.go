@@ -19,11 +19,15 @@ type shownRow struct {
 }
 
 func layOut(held []Held, p *Plan) (l layout) {
-	listed := slices.DeleteFunc(slices.Clone(held), func(h Held) bool { return p.onlyCounts(&h) })
+	var listed []*Held
+	for i := range held {
+		if !p.onlyCounts(&held[i]) {
+			listed = append(listed, &held[i])
+		}
+	}
 	l.sure = len(held) - len(listed)
-	sortLikeliest(listed)
-	for i := range listed {
-		h := &listed[i]
+	slices.SortFunc(listed, compareLikeliest)
+	for _, h := range listed {
 		switch first := slices.IndexFunc(l.rows, func(r shownRow) bool { return !p.Full && h.isCopyOf(r.Held) }); {
 		case first >= 0:
 			l.rows[first].copies++

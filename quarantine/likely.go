@@ -2,17 +2,14 @@ package quarantine
 
 import (
 	"cmp"
-	"slices"
 
 	"sluice/tracking"
 )
 
-// sortLikeliest puts those messages first that their recipient is likeliest to want. Scores count without their caps, at
+// compareLikeliest puts those messages first that their recipient is likeliest to want. Scores count without their caps, at
 // which most spam would be level.
-func sortLikeliest(held []Held) {
-	slices.SortFunc(held, func(a, b Held) int {
-		return cmp.Or(cmp.Compare(a.rankDoubt(), b.rankDoubt()), cmp.Compare(a.Score+a.withheld, b.Score+b.withheld), a.Time.Compare(b.Time), cmp.Compare(a.ID, b.ID))
-	})
+func compareLikeliest(a, b *Held) int {
+	return cmp.Or(cmp.Compare(a.rankDoubt(), b.rankDoubt()), cmp.Compare(a.Score+a.withheld, b.Score+b.withheld), a.Time.Compare(b.Time), cmp.Compare(a.ID, b.ID))
 }
 
 // rankDoubt orders messages by what outweighs their scores.

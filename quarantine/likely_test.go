@@ -3,6 +3,7 @@ package quarantine
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -49,7 +50,7 @@ func TestWhatOutweighsScores(t *testing.T) {
 		{ID: "phishing", Score: 1, Phishing: true}, {ID: "capped", Score: 11, withheld: 3}, {ID: "high", Score: 12}, {ID: "low", Score: 11},
 		{ID: "known", Score: 14, known: true}, {ID: "undelivered", Score: 20, Rule: "spool.expired", entry: new(vault.Entry)},
 	}
-	if sortLikeliest(held); subjects(held) != "undelivered known low high capped phishing" {
+	if slices.SortFunc(held, func(a, b Held) int { return compareLikeliest(&a, &b) }); subjects(held) != "undelivered known low high capped phishing" {
 		t.Error(subjects(held))
 	}
 }

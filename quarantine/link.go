@@ -153,7 +153,7 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 // chooseOthers leaves those in Others that the page of a token shows, and counts the sure spam that follows them. It
 // returns the place at which that begins.
 func (l *Link) chooseOthers(t *token, p Plan) (place int) {
-	sortLikeliest(l.Others)
+	slices.SortFunc(l.Others, func(a, b Held) int { return compareLikeliest(&a, &b) })
 	var copies, listed, sure []Held
 	for _, h := range l.Others {
 		switch {

@@ -352,8 +352,16 @@ func (r *rows) add(o *tracking.Outcome, place int) {
 			h.Where = r.desk.mailboxOf(h.Rcpt)
 		}
 		r.at[key] = len(r.all)
-		r.all = append(r.all, h)
+		r.all = appendHeld(r.all, h)
 	}
+}
+
+// appendHeld is append, but doubles a full slice. A Held is large, and append would copy each of many five times.
+func appendHeld(all []Held, h Held) []Held {
+	if len(all) == cap(all) {
+		all = slices.Grow(all, len(all))
+	}
+	return append(all, h)
 }
 
 // mailboxOf returns where a route now sends a mailbox's quarantined mail. Earlier mail may be

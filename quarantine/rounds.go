@@ -322,10 +322,10 @@ func (r *round) collect(ctx context.Context, isTime bool) (all, early []*digest,
 	now := r.Now()
 	for _, h := range held {
 		if g := digests[h.Rcpt]; g != nil && h.State == Waiting && !correctDate(h.Time, g.due, now).After(g.due) && (h.entry != nil || r.isOpen(g.due)) {
-			g.held = append(g.held, h)
+			g.held = appendHeld(g.held, h)
 		}
 		if g := sooner[h.Rcpt]; g != nil && h.State == Waiting && !correctDate(h.Time, chance, now).After(chance) && h.entry == nil {
-			g.held = append(g.held, h)
+			g.held = appendHeld(g.held, h)
 		}
 	}
 	return all, early, nil

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 // Weight.Withheld and Weight.Sure rank held mail, and are stored only for that. Like the author (author.go), each pair of
@@ -50,17 +52,16 @@ func (p *encoder) withheld(all []withholding, recipients int) {
 // those, the places would mislead, and nobody's mail is sure.
 func (o *Outcome) takeWithheld() {
 	for last := len(o.Findings) - 1; last >= 0 && o.Findings[last].Module == withheldModule; last-- {
-		var (
-			points, recipients int64
-			sure               bool
-			text               string
-		)
-		_, err := fmt.Sscanf(o.Findings[last].Detail, withheldFormat, &points, &sure, &recipients, &text)
-		if o.Findings = o.Findings[:last]; err != nil || recipients != int64(len(o.To)) {
+		fields := strings.Fields(o.Findings[last].Detail) // fmt.Sscanf would be an eighth of a digest's cost
+		if o.Findings = o.Findings[:last]; len(fields) != 4 || fields[2] != strconv.Itoa(len(o.To)) {
 			continue
 		}
-		for _, place := range readPlaces(text, len(o.To)) {
-			o.To[place].Weight.Withheld, o.To[place].Weight.Sure = float64(points)/scoreScale, sure
+		points, err := strconv.ParseInt(fields[0], 10, 64)
+		if err != nil {
+			continue
+		}
+		for _, place := range readPlaces(fields[3], len(o.To)) {
+			o.To[place].Weight.Withheld, o.To[place].Weight.Sure = float64(points)/scoreScale, fields[1] == "true"
 		}
 	}
 }
