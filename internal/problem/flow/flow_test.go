@@ -269,6 +269,18 @@ func TestReach(t *testing.T) {
 	})
 }
 
+func TestFullDiskAfterAnOutage(t *testing.T) {
+	s := newSite(t, 1, 0)
+	s.down = []string{"shared.test:25"}
+	s.repeat(10, time.Second, func(int) { s.send(0, "451 4.4.1 Not reachable") })
+	s.want("server_down")
+	s.down, s.now = nil, s.now.Add(time.Hour)
+	s.repeat(5, time.Second, func(int) { s.send(0, delivered) })
+	s.want()
+	s.repeat(10, 5*time.Second, func(int) { s.send(0, diskFull) })
+	s.want("452 4.3.1")
+}
+
 func TestAnotherServerEndsTheTrouble(t *testing.T) {
 	s := newSite(t, 1, 1)
 	s.repeat(30, 2*time.Second, func(int) { s.send(0, diskFull) })

@@ -70,7 +70,7 @@ func (h *history) spanAt(now time.Time) *span {
 
 // addDelivery notes a delivered message. It counts against the failures only if its own failure would have counted.
 func (h *history) addDelivery(at place, now time.Time, counts bool) {
-	h.delivered = now
+	h.delivered, h.isExplained = now, false
 	h.rhythm.add(now)
 	if h.spans == nil {
 		return
