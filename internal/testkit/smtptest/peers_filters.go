@@ -118,9 +118,15 @@ func StartClamAVMilter(t testing.TB, clamd Clamd, settings string) string {
 	t.Helper()
 	program, addr := NeedPeer(t, "clamav-milter"), FreeAddr(t)
 	dir := writeFiles(t, map[string]string{
-		"conf": fmt.Sprintf("Foreground yes\nTemporaryDirectory $DIR\nMilterSocket %s\nClamdSocket tcp:%s\n%s\n", milterSocket(addr), clamd.Addr, settings),
+		"conf": fmt.Sprintf("Foreground yes\nTemporaryDirectory $DIR\nLogFile $DIR/log\nLogVerbose yes\nMilterSocket %s\nClamdSocket tcp:%s\n%s\n",
+			milterSocket(addr), clamd.Addr, settings),
 	})
 	run(t, addr, exec.Command(program, "--config-file", filepath.Join(dir, "conf")))
+	// It listens before clamd has answered its first ping, and defers all mail until then.
+	Await(t, Patience, "clamav-milter's ping of clamd", func() bool {
+		log, _ := os.ReadFile(filepath.Join(dir, "log")) // it may not be there yet
+		return strings.Contains(string(log), "returned: success")
+	})
 	return addr
 }
 
