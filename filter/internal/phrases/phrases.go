@@ -422,9 +422,6 @@ func (s *splitter) next(c rune) (ended word, ok bool) {
 	return ended, ok
 }
 
-// unaccented has the plain letter for each character from U+00E0 to U+00FF.
-const unaccented = "aaaaaaaceeeeiiiidnooooo ouuuuyty"
-
 // classify returns a character in lower case and without its accent, and its class.
 func classify(c rune) (rune, class) {
 	switch {
@@ -440,17 +437,12 @@ func classify(c rune) (rune, class) {
 		return c, between
 	case c == 0x200C, c == 0x34F: // nor does their padding
 		return c, ignored
-	case c >= 'à' && c <= 'ÿ' && c != '÷': // nor do these small letters
-		return rune(unaccented[c-'à']), letter
-	case c >= 'а' && c <= 'џ':
+	case c >= 'а' && c <= 'џ': // nor do these small letters
 		return c, letter
 	case c >= 0x3040 && c < 0xA000: // kana and Han
 		return c, single
 	case unicode.IsLetter(c):
-		if c = unicode.ToLower(c); c >= 0xE0 && c <= 0xFF {
-			c = rune(unaccented[c-0xE0])
-		}
-		return lookalike.Unaccent(c), letter
+		return lookalike.Unaccent(unicode.ToLower(c)), letter
 	case unicode.Is(unicode.Cf, c) || unicode.Is(unicode.Mn, c):
 		return c, ignored
 	}

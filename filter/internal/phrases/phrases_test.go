@@ -41,6 +41,7 @@ func TestPoints(t *testing.T) {
 		{"ɴᴇxᴛ ᴏꜰ ᴋɪɴ", Scam, 1},
 		{"ⁿᵉˣᵗ ᵒᶠ ᵏⁱⁿ", Scam, 1},
 		{"Ņẹxŧ ọf ķīn", Scam, 1},
+		{"NÈXT ÕF KÏÑ", Scam, 1},
 		{"đear beneficiary", Scam, 2},
 		{"私はハッカーです。", Extortion, 1},
 		{strings.Repeat("word ", mostWords) + "next of kin", Scam, 0},

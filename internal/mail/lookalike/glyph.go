@@ -40,7 +40,7 @@ const (
 	// rareTwins are in no Russian, Ukrainian or Bulgarian word.
 	rareTwins = "јѕԁһԛԝӏЈЅԚԜӀ"
 	// readings has pairs of a character and what it is read as, where Spell has no answer or that for its other case.
-	readings = "ғfǫqΝNΥYΣEηnμuωwϲcϹCςcӏlпnиuяrшwєeՍUԼL"
+	readings = "æaÆAþpғfǫqΝNΥYΣEηnμuωwϲcϹCςcӏlпnиuяrшwєeՍUԼL"
 	// cyrillicTwins has pairs of a Latin letter and the Cyrillic one for which it is written.
 	cyrillicTwins = "aаcсeеiіïїkкoоpрxхyуAАBВCСEЕHНIІÏЇKКMМOОPРTТXХYУ"
 )
@@ -107,8 +107,8 @@ func describe(r rune) (g glyph) {
 	case !unicode.IsLetter(r), r == 'µ':
 		return g
 	case r < 0x250 && r != 'ǫ', r >= 0x1E00 && r < 0x1F00:
-		g = glyph{class: latin, cyrillic: uint16(findPaired(cyrillicTwins, r))}
-		if bare := plainer.Replace(Spell(r)); len(bare) == 1 {
+		g = glyph{class: latin, cyrillic: uint16(findPaired(cyrillicTwins, r)), ascii: byte(findPaired(readings, r))}
+		if bare := plainer.Replace(Spell(r)); len(bare) == 1 && g.ascii == 0 {
 			g.ascii = inCaseOf(r, bare[0])
 		}
 		return g
