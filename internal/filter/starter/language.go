@@ -40,14 +40,13 @@ func hashWords(text []byte) iter.Seq[uint16] {
 }
 
 // Knows reports whether an excerpt is in a language for which the model has enough good examples.
-func (m *Model) Knows(text []byte) bool { return m.findLanguage(text) >= 0 }
+func (m *Model) Knows(text []byte) bool { return m.findLanguage(m.countUsual(text)) >= 0 }
 
 // leastUsual is the least number of words that show a language.
 const leastUsual = 3
 
-// findLanguage returns the index of the language that an excerpt is most clearly in, or -1.
-func (m *Model) findLanguage(text []byte) int {
-	usual, words := m.countUsual(text)
+// findLanguage returns the index of the language that an excerpt with these counts is most clearly in, or -1.
+func (m *Model) findLanguage(usual [mostLanguages]int, words int) int {
 	best, margin := -1, -1
 	for language, least := range m.least {
 		if beyond := 256*usual[language] - least*words; beyond > margin && usual[language] >= leastUsual {
@@ -68,22 +67,29 @@ func (m *Model) countUsual(text []byte) (usual [mostLanguages]int, words int) {
 	return usual, words
 }
 
-// beginsAccented reports whether an octet can be the first of an accent, or of a Latin letter that has one.
-func beginsAccented(c byte) bool { return c >= 0xC3 && c <= 0xCD || c == 0xE1 }
+// countAccents returns the number of octets that can be the first of an accent, or of a Latin letter that has one.
+func countAccents(text []byte) (n int) {
+	for _, c := range text {
+		if c >= 0xC3 && (c <= 0xCD || c == 0xE1) {
+			n++
+		}
+	}
+	return n
+}
 
 // undoAccents returns an excerpt without its accents if they are a disguise, and else nil. True accents make words usual,
 // and false ones hide them: "yọur ạccount".
 func (m *Model) undoAccents(text []byte) []byte {
-	if !slices.ContainsFunc(text, beginsAccented) {
+	if countAccents(text) < leastUsual {
 		return nil
 	}
 	bare := lookalike.InASCII(text)
-	language := m.findLanguage(bare)
+	after, words := m.countUsual(bare)
+	language := m.findLanguage(after, words)
 	if language < 0 {
 		return nil
 	}
-	before, _ := m.countUsual(text)
-	if after, _ := m.countUsual(bare); after[language] < slices.Max(before[:])+leastUsual {
+	if before, _ := m.countUsual(text); after[language] < slices.Max(before[:])+leastUsual {
 		return nil
 	}
 	return bare
