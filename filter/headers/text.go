@@ -69,6 +69,8 @@ func (l *letters) next(r rune) disguise {
 		l.dotted = true
 	case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= 0xC0 && r < 0x250 && r != 0xD7 && r != 0xF7:
 		l.latin = true
+	case r >= 'ɢ' && r <= 'ʟ' && strings.ContainsRune("ʙɢʜɪʟɴʀʏ", r): // these small capitals are signs of phonetics too
+		l.latin = true
 	case r >= 0x370 && r < 0x400 && !strings.ContainsRune(greekAlike, r):
 		return plainText // science writes "TNFα" and "μm"
 	case r >= 0x370 && r < 0x530, r >= 0x13A0 && r < 0x1400, r >= 0xAB70 && r < 0xABC0: // Greek, Cyrillic, Cherokee

@@ -15,6 +15,10 @@ func TestDisguise(t *testing.T) {
 		"Марiя Iванiвна, Киïв": plainText, // with Latin i
 		"Сiѕсо":                mixedText,
 		"Мiсrоsоft":            mixedText,
+		"Соіոbаѕе":             mixedText,
+		"Соіոʙаѕе":             mixedText,
+		"ˈfɪʃɪŋ":               plainText,
+		"мəдениет":             plainText, // Kazakh is typed with a Latin ə
 		"ʙᴀɴᴋ":                 styledText,
 		"𝐁𝐚𝐧𝐤":                 styledText,
 		"Pay\u200Bpal":         hiddenText,

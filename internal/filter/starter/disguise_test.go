@@ -41,7 +41,8 @@ var spellings = []spelling{
 }
 
 var (
-	nonBlank = regexp.MustCompile(`[^\s\p{Z}]+`)
+	nonBlank    = regexp.MustCompile(`[^\s\p{Z}]+`)
+	latinLetter = regexp.MustCompile(`[a-zA-Z]`)
 	// working matches what would no longer work in other letters: addresses, codes and "Re:".
 	working = regexp.MustCompile(`[@/=\d]|\w\.\w|\[link]|^(?i:re|fwd?|aw):`)
 )
@@ -49,7 +50,8 @@ var (
 func (s spelling) respell(text string, random *rand.Rand) string {
 	plain, alike := []rune(s.plain), []rune(s.alike)
 	return nonBlank.ReplaceAllStringFunc(text, func(word string) string {
-		if working.MatchString(word) {
+		// Latin letters in a word that has some already would undo its disguise.
+		if working.MatchString(word) || latinLetter.MatchString(s.alike) && latinLetter.MatchString(word) {
 			return word
 		}
 		return strings.Map(func(r rune) rune {
@@ -196,7 +198,7 @@ func checkExamples(t *testing.T, pattern string, spellings []spelling) {
 	}
 }
 
-// TestDisguiseOfPublicSpam reads the files *.eml below $SLUICE_MAIL/spam. One in a thousand may lose points: a short subject
+// TestDisguiseOfPublicSpam reads the files *.eml below $SLUICE_MAIL/spam. One in 5,000 may lose points: a short subject
 // can become a true word of another language, as "Hi" becomes the Ukrainian "Ні".
 func TestDisguiseOfPublicSpam(t *testing.T) {
 	root := os.Getenv("SLUICE_MAIL")
@@ -216,7 +218,7 @@ func TestDisguiseOfPublicSpam(t *testing.T) {
 		losses = append(losses, findLosses(t, name, string(message), spellings)...)
 	}
 	t.Logf("%d of %d respelled messages have fewer points:\n%s", len(losses), len(names)*len(spellings), strings.Join(losses, "\n"))
-	if len(losses) > len(names)*len(spellings)/1000 {
+	if len(losses) > len(names)*len(spellings)/5000 {
 		t.Fail()
 	}
 }
