@@ -42,7 +42,7 @@ func (Module) Name() string { return "headers" }
 
 func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	s := scanners.Get().(*scanner)
-	s.message.envelope, s.traits = e, traits.Of(ch, m.Authenticates)
+	s.message.envelope, s.traits = e, traits.Of(ch, e, m.Authenticates)
 	s.channel, s.hostname, s.now, s.message.sites = ch, m.Hostname, m.Now, m.Sites
 	if session != nil && session.Provenance.IsHandedOver() { // the Received field on top is really ours
 		s.hostname = ""

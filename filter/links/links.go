@@ -50,7 +50,7 @@ func (Module) Name() string { return "links" }
 func (m Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	s := scanners.Get().(*scanner)
 	s.ch, s.envelope, s.traits.sites = ch, e, m.Sites
-	s.traits.sum = sums.Of(ch, m.Authenticates)
+	s.traits.sum = sums.Of(ch, e, m.Authenticates)
 	s.lists = visible.Links.Wanted(ch)
 	if m.Sites == nil {
 		s.traits.sites = sites.Default()

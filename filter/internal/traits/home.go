@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/stream/wire"
 )
 
 // This file decides whether a message's links lead to its sender. It does not matter whether a link stands in plain
@@ -24,10 +26,11 @@ const mostSites = 8
 
 // ways has where the links of a message lead.
 type ways struct {
-	sites   *sites.List
-	home    bool   // an anchor leads to the domain in From
-	written bool   // the text has an address there
-	others  []Link // one for each of the first other hosts
+	envelope *filter.Envelope
+	sites    *sites.List
+	home     bool   // an anchor leads to the domain in From
+	written  bool   // the text has an address there
+	others   []Link // one for each of the first other hosts
 }
 
 // AddLink notes a link. from is the registered domain in From. Only scanners may call it.
@@ -67,7 +70,8 @@ func (s *Sum) StaysHome(p Proof) bool {
 }
 
 // isCounted reports whether a link is the author's own, which the service that sends his mail has replaced in order to
-// count clicks. Both must authenticate the message. Who goes by another's name is not taken at his word.
+// count clicks. The service must authenticate the message too, or get its bounces. Who goes by another's name is not
+// taken at his word.
 func (s *Sum) isCounted(l Link, p Proof) bool {
 	if !p.IsFirm() || s.Brand != "" || s.ClaimsOwn || l.isForeign {
 		return false
@@ -76,7 +80,28 @@ func (s *Sum) isCounted(l Link, p Proof) bool {
 	if !listed {
 		return p.Authenticates(l.Domain) && s.ways.sites.Of(l.Host) == 0
 	}
-	return p.Authenticates(l.Domain) || slices.ContainsFunc(signers, p.Authenticates)
+	if p.Authenticates(l.Domain) || slices.ContainsFunc(signers, p.Authenticates) {
+		return true
+	}
+	service := findBounceService(s.ways.envelope.From)
+	return (service == l.Domain || slices.Contains(signers, service)) && p.Authenticates(filter.RegisteredDomain(s.ways.envelope.From.Domain()))
+}
+
+// findBounceService returns the domain of the service whose form an envelope sender has, or "". For large customers
+// that is its only trace: they sign alone, and point a name of their own at it. Who has only taken over a mailbox, and
+// borrows a service's link, cannot choose that sender.
+func findBounceService(from wire.Path) string {
+	switch local, host := from.Local(), from.Domain(); {
+	case strings.HasPrefix(local, "bounces+"):
+		return "sendgrid.net"
+	case strings.HasPrefix(local, "bounce+"), local == "postmaster" && strings.HasPrefix(host, "cio"): // Customer.io's
+		return "mailgun.net"
+	case strings.HasPrefix(local, "msprvs1="):
+		return "sparkpost.com"
+	case strings.HasPrefix(host, "bnc3."):
+		return "mailjet.com"
+	}
+	return ""
 }
 
 // IsCounter reports whether a sending service counts clicks at a registered domain.
@@ -105,10 +130,10 @@ var counters = func() map[string][]string {
 		"sp1-brevo.net":                      brevo,
 		"list-manage.com":                    "mcsv.net mcdlv.net rsgsv.net mailchimpapp.net",
 		"rs6.net":                            "ccsend.com constantcontact.com",
-		"klclick.com klclick1.com":           "klaviyomail.com",
-		"klclick2.com klclick3.com":          "klaviyomail.com",
+		"klclick.com klclick1.com":           "klaviyomail.com sendgrid.net",
+		"klclick2.com klclick3.com":          "klaviyomail.com sendgrid.net",
 		"hubspotlinks.com":                   "hubspotemail.net hubspotstarter.net hubspotfree.net",
-		"exct.net exacttarget.com":           "exacttarget.com exct.net",
+		"exct.net exacttarget.com":           "exacttarget.com exct.net salesforce.com",
 		"customeriomail.com":                 "mailgun.org mailgun.net",
 		"createsend1.com":                    "cmail19.com cmail20.com cmail1.com cmail2.com createsend.com",
 		"mailersend.net":                     "mlsender.net",

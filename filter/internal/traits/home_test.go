@@ -29,7 +29,9 @@ func wantRules(t *testing.T, name, message string, domains []string, want string
 func TestCountedClicks(t *testing.T) {
 	const (
 		sendGrid = "https://u1.ct.sendgrid.net/ls/click?upn=x"
+		klaviyo  = "https://ctrk.klclick.com/l/01J"
 		away     = "links.picture text.threat"
+		bouncing = firm + "Return-Path: <bounces+1-ab87-bob=y.test@em12.notely.test>\n"
 	)
 	for _, c := range []struct{ name, from, link, signers, want string }{
 		{"its own link", firm, "https://app.notely.test/a", "notely.test", ""},
@@ -43,6 +45,14 @@ func TestCountedClicks(t *testing.T) {
 		{"for another site", firm, "https://track.pstmrk.it/3s/lure.test%2Fa/x", "notely.test pm.mtasv.net", away},
 		{"Mailjet, without https", firm, "http://x.mjt.lu/lnk/a/1/b", "notely.test mailjet.com", ""},
 		{"SendGrid under the customer's name", firm, "http://url12.notely.test/ls/click?upn=x", "notely.test", ""},
+		{"SendGrid gets the bounces, and only the customer signs", bouncing, sendGrid, "notely.test", ""},
+		{"at a domain that authenticates nothing", firm + "Return-Path: <bounces+1-ab87@other.test>\n", sendGrid, "notely.test", away},
+		{"a mailbox gets them", firm + "Return-Path: <app+bounces+1@notely.test>\n", sendGrid, "notely.test", away},
+		{"for a link of another service", bouncing, "https://x.mjt.lu/lnk/a/1/b", "notely.test", away},
+		{"Klaviyo sends by SendGrid", firm, klaviyo, "notely.test sendgrid.net", ""},
+		{"also under the customer's name", bouncing, klaviyo, "notely.test", ""},
+		{"Customer.io", firm + "Return-Path: <postmaster@cio846.notely.test>\n", "https://e.customeriomail.com/e/c/x", "notely.test", ""},
+		{"Salesforce", firm, "https://cl.s10.exct.net/?qs=1", "notely.test s10.y.mc.salesforce.com", ""},
 		{"an unlisted service", firm, "http://click.service.test/1", "notely.test service.test", ""},
 		{"a page for anybody at a signer", firm, "https://sites.google.com/a", "notely.test google.com", "links.hosting " + away},
 	} {

@@ -63,12 +63,12 @@ var wanted = filter.NewTopic[**Sum]()
 
 // Of returns the Sum of ch's message, which is the same for all modules. Call it in Open.
 // authenticates reports whether a module of the chain authenticates senders.
-func Of(ch *filter.Channel, authenticates bool) *Sum {
+func Of(ch *filter.Channel, e *filter.Envelope, authenticates bool) *Sum {
 	var found *Sum
 	if wanted.Publish(ch, &found); found != nil {
 		return found
 	}
-	s := &Sum{expected: authenticates}
+	s := &Sum{expected: authenticates, ways: ways{envelope: e}}
 	wanted.Subscribe(ch, func(into **Sum) { *into = s })
 	if authenticates {
 		filter.Identities.Subscribe(ch, s.addIdentity)

@@ -12,6 +12,7 @@ import (
 	"sluice/filter/internal/traits"
 	"sluice/filter/links"
 	"sluice/internal/filter/sender"
+	"sluice/stream/wire"
 )
 
 // An authenticator is a module for which SPF or DKIM passes for some domains.
@@ -65,7 +66,14 @@ func scoreWithRest(t *testing.T, message string, domains []string) (points map[s
 	}
 	visit := chain.Visit()
 	defer visit.Close()
-	run := visit.Begin(t.Context(), filter.Envelope{})
+	var envelope filter.Envelope
+	if _, rest, found := strings.Cut(message, "\nReturn-Path: <"); found {
+		path, _, _ := strings.Cut(rest, ">")
+		if envelope.From, err = wire.ParsePath(path); err != nil {
+			t.Fatal(err)
+		}
+	}
+	run := visit.Begin(t.Context(), envelope)
 	defer run.Close()
 	run.Open(nil)
 	if !strings.Contains(message, "\nMessage-ID:") {
