@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/filter"
+	sums "sluice/filter/internal/traits"
 	vocabulary "sluice/internal/filter/markup"
 	"sluice/internal/filter/visible"
 	"sluice/internal/parse/byteset"
@@ -291,7 +292,11 @@ func (p *page) endAnchor() {
 	} else {
 		domain = p.s.compare(at, a.href, shown)
 	}
-	switch t := &p.s.traits; {
+	t := &p.s.traits
+	if domain != "" && domain == t.from && p.isMail() { // take looks at an address once, and the text version has it first
+		t.sum.AddLink(sums.Link{Host: domain, Domain: domain}, t.from, t.sites)
+	}
+	switch {
 	case domain == "" || !p.isMail():
 	case p.s.isOwn(domain):
 		t.inward = true

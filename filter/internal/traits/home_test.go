@@ -71,6 +71,7 @@ func TestShownLinks(t *testing.T) {
 		notice = "Action required: verify your account. "
 		site   = "https://www.notely.test/a"
 		button = `<a href="https://lure.test/">Verify</a> `
+		home   = `<a href="` + site + `">Home</a>`
 	)
 	for _, c := range []struct {
 		name, body string
@@ -82,6 +83,9 @@ func TestShownLinks(t *testing.T) {
 		{"showing its address", page + notice + `<a href="` + site + `">` + site + `</a>`, own, ""},
 		{"beside another link", page + notice + button + site, own, ""},
 		{"of a forger", page + notice + button + site, []string{}, "links.lone text.threat"},
+		{"an anchor beside another link", page + notice + button + home, []string{}, ""},
+		{"that shows its address", page + notice + button + `<a href="` + site + `">` + site + `</a>`, []string{}, ""},
+		{"after the same in plain text", "Content-Type: multipart/alternative; boundary=b\n\n--b\n" + plain + notice + site + "\n--b\n" + page + notice + button + home + "\n--b--", []string{}, ""},
 		{"as the text of another link", page + notice + `<a href="https://lure.test/">` + site + `</a>`, own, "links.lone links.mismatch text.threat"},
 		{"in a file", "Content-Type: multipart/mixed; boundary=b\n\n--b\n\n" + notice + "\n--b\nContent-Disposition: attachment; filename=a.txt\n\n" + site + "\n--b--", own, "text.threat"},
 	} {
