@@ -92,7 +92,7 @@ func (s *Sum) isCounted(l Link, p Proof) bool {
 // borrows a service's link, cannot choose that sender.
 func findBounceService(from wire.Path) string {
 	switch local, host := from.Local(), from.Domain(); {
-	case strings.HasPrefix(local, "bounces+"):
+	case strings.HasPrefix(local, "bounces+") && !strings.HasPrefix(strings.ToLower(local), "bounces+srs="): // the latter is Microsoft 365's, for forwarding
 		return "sendgrid.net"
 	case strings.HasPrefix(local, "bounce+"), local == "postmaster" && strings.HasPrefix(host, "cio"): // Customer.io's
 		return "mailgun.net"
