@@ -6,6 +6,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/filter/sender"
 	"sluice/stream/wire"
 )
 
@@ -92,7 +93,9 @@ func (s *Sum) isCounted(l Link, p Proof) bool {
 // borrows a service's link, cannot choose that sender.
 func findBounceService(from wire.Path) string {
 	switch local, host := from.Local(), from.Domain(); {
-	case strings.HasPrefix(local, "bounces+") && !strings.HasPrefix(strings.ToLower(local), "bounces+srs="): // the latter is Microsoft 365's, for forwarding
+	case sender.IsRewritten(from): // Microsoft 365 forwards from bounces+SRS=
+		return ""
+	case strings.HasPrefix(local, "bounces+"):
 		return "sendgrid.net"
 	case strings.HasPrefix(local, "bounce+"), local == "postmaster" && strings.HasPrefix(host, "cio"): // Customer.io's
 		return "mailgun.net"

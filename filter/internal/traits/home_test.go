@@ -49,6 +49,7 @@ func TestCountedClicks(t *testing.T) {
 		{"at a domain that authenticates nothing", firm + "Return-Path: <bounces+1-ab87@other.test>\n", sendGrid, "notely.test", away},
 		{"a mailbox gets them", firm + "Return-Path: <app+bounces+1@notely.test>\n", sendGrid, "notely.test", away},
 		{"Microsoft 365 has forwarded it", firm + "Return-Path: <bounces+SRS=k2x9a=QB@notely.test>\n", sendGrid, "notely.test", away},
+		{"or Gmail has", firm + "Return-Path: <bounces+caf_=bob=y.test@notely.test>\n", sendGrid, "notely.test", away},
 		{"for a link of another service", bouncing, "https://x.mjt.lu/lnk/a/1/b", "notely.test", away},
 		{"Klaviyo sends by SendGrid", firm, klaviyo, "notely.test sendgrid.net", ""},
 		{"also under the customer's name", bouncing, klaviyo, "notely.test", ""},
