@@ -22,7 +22,7 @@ func restoreRedis(t *testing.T, client *redis.Client, entries []released.Entry) 
 	for _, e := range entries {
 		write := []any{map[string]string{"string": "SET", "hash": "HSET", "zset": "ZADD"}[e.Type], e.Key}
 		for i, text := range e.Values {
-			if e.Type == "zset" && i%2 == 0 { // the time at which a register ends
+			if strings.HasPrefix(e.Key, "sluice:i:") && i%2 == 0 { // the time at which a register ends
 				left, _ := strconv.ParseInt(text, 10, 64)
 				text = strconv.FormatInt(time.Now().UnixMilli()+left, 10)
 			}
@@ -60,7 +60,7 @@ func runOnRedis(t *testing.T, r released.Release, server *smtptest.Redis, sample
 	pod.await("ready")
 	defer stopPods([]*child{pod})
 
-	counted := map[released.Release]string{released.First: `"good":1,`, released.Second: `"bad":1,`, released.Third: `"bad":1,`, released.Fourth: `"bad":1,`, released.Fifth: `"bad":1,`}[r]
+	counted := map[released.Release]string{released.First: `"good":1,`, released.Second: `"bad":1,`, released.Third: `"bad":1,`, released.Fourth: `"bad":1,`, released.Fifth: `"bad":1,`, released.Sixth: `"bad":1,`}[r]
 	// A pod knows nothing until it has connected to Redis: hence the repetitions.
 	for route, want := range map[string]string{"/-/lists": `"list":"block","entry":"command.test"`, "/-/explain?subject=127.0.0.1": counted} {
 		smtptest.Await(t, patience, want, func() bool {

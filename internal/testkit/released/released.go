@@ -28,6 +28,7 @@ const (
 	Third  Release = "ad202946"
 	Fourth Release = "f0e5c3d8"
 	Fifth  Release = "fff119cf"
+	Sixth  Release = "8725c83b"
 
 	// Trial has the samples that Third wrote for an installation without tenants. It has no tokens of its own.
 	Trial = Third + "/trial"
@@ -41,7 +42,7 @@ func Keys() seal.Keys { return seal.New([]byte("console-secret-of-the-released-s
 
 // Each runs f as a subtest for each release.
 func Each(t *testing.T, f func(t *testing.T, r Release)) {
-	for _, r := range []Release{First, Second, Third, Fourth, Fifth} {
+	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth} {
 		t.Run(string(r), func(t *testing.T) { f(t, r) })
 	}
 }
@@ -100,9 +101,11 @@ type Tokens struct {
 	Recovery       []string // two recovery codes, of which the first is spent
 	Uncoded, Coded string   // the cookies of a session before and after that code
 
-	// It has these of head@school.test, who has begun to enrol.
+	// It has these of head@school.test, who has begun to enrol, and the sixth of aide@school.test.
 	EnrolLink, Enrolling   string // the link, and the cookies of a session that has opened it
 	EnrolForm, EnrolSecret string // the form's hidden field, and the secret that it showed
+
+	Sure string // of the sixth release: the digest's link to its sure spam
 }
 
 // Bubble runs f in virtual time, from the moment when the samples were made, so that none has expired.
