@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"sluice/internal/cluster/journal"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/testkit/released"
 )
@@ -38,5 +39,17 @@ func TestReleasedPacketsOpen(t *testing.T) {
 	piece, ok, _ := c.open(released.Second.Read(t, "packet-piece"))
 	if !ok || piece.kind != piecePacket || piece.flags != replyBit || piece.to != hello.from || piece.call != numbering.ProvisionCall || piece.total != 1 || string(piece.data) != "\x01" {
 		t.Errorf("the answer is %+v: %v", piece, ok)
+	}
+}
+
+func TestReleasedJournalOfReportsIsFollowed(t *testing.T) {
+	answer := []string{"1", "2"}
+	for _, e := range released.Sixth.Entries(t, "redis.txt") {
+		if e.Key == journalKey("", numbering.VoteRegister) {
+			answer = append(answer, e.Values[1], e.Values[3])
+		}
+	}
+	if _, changes, ok := followJournal(answer, journal.Mark{}); !ok || changes[1].expiry == 0 {
+		t.Errorf("got %+v, %t", changes, ok)
 	}
 }

@@ -81,3 +81,14 @@ func TestReleasedRenameIsNoted(t *testing.T) {
 		}
 	})
 }
+
+func TestReleasedDirectoryIDAndAbsenceAreNoted(t *testing.T) {
+	released.Sixth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		b := Open(Config{Stores: []store.Store{released.Sixth.Store(t)}, Keys: released.Keys(), Pods: cluster.New(cluster.Config{}), Now: time.Now})
+		go b.Run(t.Context())
+		time.Sleep(2 * time.Second)
+		if id, d := b.lastID("max@club.test"), b.deeds.of("lea@firm.test"); id != 0xe3c4cb12536bad8b || d == nil || !d.Away {
+			t.Errorf("got the id %#x and the deed %+v", id, d)
+		}
+	})
+}

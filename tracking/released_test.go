@@ -2,11 +2,15 @@ package tracking
 
 import (
 	"context"
+	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"sluice/internal/mail/retries"
 	"sluice/internal/testkit/released"
 	"sluice/policy"
 	"sluice/store"
@@ -105,5 +109,40 @@ func TestReleasedSearchEndsAtItsDepth(t *testing.T) {
 	r := mustSearch(t, logs[0], Query{Owners: everybody, Shown: []Ending{Delivered}, MinScore: new(1.0), Count: true, Depth: 4})
 	if len(r.Mail) != 3 || r.Shown[Delivered] != 2 || r.Shown[Waiting] != 1 || !r.CountedSince.Equal(minutesAgo(3)) || !r.Unfinished {
 		t.Errorf("got %d messages and %v since %v; unfinished: %t", len(r.Mail), r.Shown, r.CountedSince, r.Unfinished)
+	}
+}
+
+func TestReleasedFurtherFindingsBecomeFields(t *testing.T) {
+	released.Sixth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		archive, got := archiveOf(), ""
+		archive.Stores, archive.Keys = []store.Store{released.Sixth.Store(t)}, released.Keys()
+		for _, o := range mustSearch(t, NewLog(New(Config{Now: time.Now}), nil, archive), Query{Owners: everybody}).Mail {
+			got += fmt.Sprintln(o.Subject, o.About, o.List, o.Unvouched, o.Content, o.Given, o.ReleaseOf, o.To[0].Weight.Withheld, o.To[0].Weight.Sure)
+		}
+		for _, want := range []string{
+			"prize map[]  false 3531741387   2.6 true",
+			"released offer map[]  false 0 office@firm.test 4VDWX4J4MAVF6.1 0 false",
+			"offer from firm.test map[] choir@lists.test true 3872654052   0 false",
+			"offer from member.test map[] choir@lists.test false 3858227342   0 false",
+			"for two map[0:[0]]  false 2025202619   0 false",
+		} {
+			if !strings.Contains(got, want+"\n") {
+				t.Errorf("%q is not in\n%s", want, got)
+			}
+		}
+	})
+}
+
+// The release has counted nine attempts, and then asked for the envelope of the eighth, which was held.
+func TestReleasedStepsAreRead(t *testing.T) {
+	var q Query
+	var a answer
+	var steps [9]retries.Step
+	released.Sixth.ReadJSON(t, "calls/32-call-judged", &q)
+	released.Sixth.ReadJSON(t, "calls/32-call-envelopes", &q)
+	released.Sixth.ReadJSON(t, "calls/32-answer", &a)
+	n, err := binary.Decode(a.Steps, binary.LittleEndian, &steps)
+	if n != len(a.Steps) || !q.Judged || !q.Attempts || len(q.Envelopes) != 1 || q.Envelopes[0] != steps[7].Envelope || Endings[steps[7].Ending] != Held {
+		t.Errorf("got %+v and %+v: %v", q, steps, err)
 	}
 }

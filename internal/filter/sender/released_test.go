@@ -1,11 +1,16 @@
 package sender
 
 import (
+	"log/slog"
 	"net/mail"
 	"strings"
 	"testing"
+	"time"
 
+	"sluice/cluster"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/testkit/released"
+	"sluice/store"
 )
 
 func TestReleasedPassagesAreRead(t *testing.T) {
@@ -18,4 +23,18 @@ func TestReleasedPassagesAreRead(t *testing.T) {
 			t.Errorf("%s: got %d, %t, want %d", name, got, passed, want)
 		}
 	}
+}
+
+func TestReleasedServiceIsRemembered(t *testing.T) {
+	released.Sixth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		pod := cluster.New(cluster.Config{Secrets: released.Second.Secrets(t)})
+		tables := &persist.Tables{Keys: released.Keys(), Log: slog.Default(), Pod: pod, Stores: store.NewSet(released.Sixth.Store(t))}
+		go tables.Run(t.Context())
+		time.Sleep(time.Minute)
+		w := witness{claim: claim{customer: "alder.test"}, tenant: "school", address: "desk@sign.test"}
+		labels, _ := pod.Labels(w.subjects()...)
+		if w.read(labels); !w.isService || !w.isCounted || w.customers != 3 {
+			t.Errorf("got %+v", w)
+		}
+	})
 }

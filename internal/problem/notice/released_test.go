@@ -1,6 +1,8 @@
 package notice
 
 import (
+	"encoding/json"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,4 +30,33 @@ func TestReleasedPodPassesOnWhatItHasTold(t *testing.T) {
 	s.pods[0].notifier.Answer(t.Context(), []byte(released.Fifth.Read(t, "calls/57-call")))
 	s.pass(time.Hour, clamd).want()
 	s.pass(time.Hour).want("Resolved: clamd is down")
+}
+
+func TestReleasedWebhookIsToldOnce(t *testing.T) {
+	var told payload
+	released.Sixth.ReadJSON(t, "webhook.json", &told)
+	again, _ := json.Marshal(told)
+	for field := range strings.SplitSeq(released.Sixth.Read(t, "webhook.json"), ",") {
+		if !strings.Contains(string(again), strings.Trim(field, "{}]")) {
+			t.Errorf("a webhook no longer gets %s", field)
+		}
+	}
+	s := newSite(t)
+	s.now, s.registers = told.Time, released.Sixth.Registers(t, ByWebhook.Register)
+	for _, p := range s.pods {
+		p.notifier.Way, p.notifier.Keys = ByWebhook, released.Keys()
+	}
+	s.pass(time.Hour, told.Open...).want()
+	s.pass(time.Hour).want("Resolved: 127.0.0.1:40909")
+}
+
+func TestReleasedPodsLookAgain(t *testing.T) {
+	for _, kind := range []string{"calls/57", "calls/59"} {
+		n := newSite(t).pass(0, clamd).pods[0].notifier
+		ours, _ := n.merge(n.Answer(t.Context(), []byte(released.Sixth.Read(t, kind+"-call"))))
+		theirs, _ := n.merge([]byte(released.Sixth.Read(t, kind+"-answer")))
+		if !ours.Present[clamd.Key()] || !theirs.Present["dkim_unconfirmed "] {
+			t.Errorf("%s: we have %v, and the release %v", kind, ours.Present, theirs.Present)
+		}
+	}
 }

@@ -1,8 +1,10 @@
 package setup
 
 import (
+	"os"
 	"slices"
 	"testing"
+	"time"
 
 	"sluice/internal/testkit/released"
 )
@@ -20,5 +22,18 @@ func TestReleasedAnswersOnListsAndDovecotAreRecalled(t *testing.T) {
 		if a := readAnswers(released.Fifth.Path(t, sample)); a == nil || a.Check() != nil || a.MoreLists != yes || a.Subjects != yes || a.Dovecot != dovecot {
 			t.Errorf("%s: got %+v", sample, a)
 		}
+	}
+}
+
+func TestReleasedIdentityAndRelayTriesAreRecalled(t *testing.T) {
+	if a := readAnswers(released.Sixth.Path(t, "setup.yaml")); a == nil || a.Check() != nil || a.Identity != xclient {
+		t.Errorf("got %+v", a)
+	}
+	folder := t.TempDir()
+	if err := os.CopyFS(folder, os.DirFS(released.Sixth.Path(t, "tries"))); err != nil {
+		t.Fatal(err)
+	}
+	if mark, err := markTry("mail.y.test:25", time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC), folder); err == nil {
+		t.Errorf("the week has a third try: %s", mark)
 	}
 }
