@@ -44,7 +44,6 @@ type stocked struct {
 	serving sync.Mutex                      // guards the rest
 	reply   func(subject string) wire.Reply // nil: all is taken
 	got     []string                        // subjects
-	learned int
 	content string // of the messages that put stores, after their first field; "": the text of the card
 }
 
@@ -76,7 +75,6 @@ func newStocked(t *testing.T) *stocked {
 		Restore: func(_ context.Context, e vault.Entry, attached bool) (wire.Reply, error) {
 			return w.take(e.Card.Subject + map[bool]string{true: ", attached"}[attached]), nil
 		},
-		Learn: func(context.Context, vault.Entry) { w.learned++ },
 	})
 	return w
 }
@@ -323,8 +321,8 @@ func TestReleaseFromVault(t *testing.T) {
 		})
 	}
 	taps.Wait()
-	if a := release(hers, id); a.State != "released" || a.Entry != "info@partner.test" || len(w.got) != 1 || w.learned != 1 || len(w.book.Of(ann, settings.Release)) != 1 {
-		t.Errorf("%+v; delivered %v, learned %d times", a, w.got, w.learned)
+	if a := release(hers, id); a.State != "released" || a.Entry != "info@partner.test" || len(w.got) != 1 || len(w.book.Of(ann, settings.Release)) != 1 {
+		t.Errorf("%+v; delivered %v", a, w.got)
 	}
 	if rows := decode[mail.HeldPage](t, hers.send("GET", "/quarantine", "")).Held; len(rows) != 1 || rows[0].Delivered.IsZero() || rows[0].Where != "vault" {
 		t.Errorf("listed: %+v", rows)
@@ -380,8 +378,8 @@ func TestUndeliveredMail(t *testing.T) {
 	if page := text(admin.get("/quarantine/" + id + "?rcpt=" + ann)); !strings.Contains(page, "could not be delivered") || !strings.Contains(page, "Download") || strings.Contains(page, "Block") {
 		t.Errorf("its page:\n%s", page)
 	}
-	if admin.send("POST", "/quarantine/"+id+"/release", `{"rcpt":"`+ann+`"}`); len(w.got) != 1 || w.learned != 0 {
-		t.Errorf("delivered %v, learned %d times", w.got, w.learned)
+	if admin.send("POST", "/quarantine/"+id+"/release", `{"rcpt":"`+ann+`"}`); len(w.got) != 1 {
+		t.Errorf("delivered %v", w.got)
 	}
 	for id, rcpt := range map[string]string{stray: "eve@gone.example", moved: ann} {
 		file := "/quarantine/" + id + "/message?rcpt=" + rcpt

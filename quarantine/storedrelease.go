@@ -87,9 +87,6 @@ func (d *Desk) releaseStored(ctx context.Context, h Held) (Answer, error) {
 	case reply.Class() != 2:
 		return Answer{State: h.State, Reply: sayRefused + wordsOf(reply), Failed: true}, nil
 	}
-	if d.access().Learn != nil && !h.IsUndelivered() && !h.IsStray() {
-		d.access().Learn(ctx, *h.entry)
-	}
 	return Answer{State: Released, Reply: sayDelivered}, nil
 }
 

@@ -161,12 +161,12 @@ func TestOnlyKnownSendersAreGood(t *testing.T) {
 	s.want(firm, "good address -1")
 }
 
-func TestReleaseMakesKnownForOneTenant(t *testing.T) {
+func TestReleaseMakesNobodyKnown(t *testing.T) {
 	s := newSite(t)
 	l := letter{client: "192.0.2.1", from: "a@firm.test", outcome: good, released: true}
 	s.write(1, l)
 	s.time = s.time.Add(100 * time.Hour)
-	if here, there := s.known.Is("y.test", "firm.test"), s.known.Is("z.test", "firm.test"); !here || there {
+	if here, there := s.known.Is("y.test", "firm.test"), s.known.Is("z.test", "firm.test"); here || there {
 		t.Errorf("known to the tenant: %v, to another: %v", here, there)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// An Opinion is what a person says about a message: a report, or a release. It needs ID or Sample.
+// An Opinion is what a person says about a message in a report. It needs ID or Sample.
 type Opinion struct {
 	// ID is the message's id. The caller must have made sure that the person may judge this message.
 	ID   string

@@ -181,12 +181,8 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	others.addFindings(r.channel)
 	suspect := others.points >= tagScore
 	_, disliked := sender.Disliked.LastOfOutcome(o) // one tenant's reports must not count twice, and beyond their share
-	released := slices.IndexFunc(o.Recipients, func(to filter.RecipientOutcome) bool { return to.Released && to.Verdict == "delivered" })
 	switch {
-	case released >= 0:
-		to := o.Recipients[released].To
-		x.label = label{Source: byUser, Reporter: k.hash(ofUser, strings.ToLower(to.Local()+"@"+to.Domain()))}
-	case sender.IsSwayed(&o):
+	case sender.IsSwayed(&o), sender.IsReleased(&o):
 		suspect = true // so it does not become good mail when its sender becomes known
 	case x.Known && !suspect && o.Verdict == "delivered":
 		x.label = label{Source: byStanding}

@@ -16,6 +16,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/links"
 	"sluice/internal/filter/sender"
+	"sluice/internal/testkit/released"
 	"sluice/policy"
 )
 
@@ -66,9 +67,9 @@ func TestSpammerStaysStranger(t *testing.T) {
 	if points := p.send(mail{domain: "steady.test", text: spamText(105)}); points != 2 {
 		t.Errorf("after a message that has passed: %v points", points)
 	}
-	p.known().Vouch("y.test", "wanted.test")
+	released.VouchForSender(p.known().Memory, "y.test", "wanted.test")
 	if points := p.send(mail{domain: "wanted.test", text: spamText(106)}); points != 2 {
-		t.Errorf("after a release: %v points", points)
+		t.Errorf("on a person's word: %v points", points)
 	}
 }
 
@@ -89,7 +90,8 @@ func TestLabelsOfOutcomes(t *testing.T) {
 		"a forgery in his name":         {[]mail{{text: "a"}, {text: "b"}, {text: "c", forged: true, points: 7}}, 2, 1},
 		"tagged":                        {[]mail{{points: 6}}, 0, 1},
 		"held at each attempt":          {[]mail{{points: 11, change: verdict("held")}, {points: 11, change: verdict("held")}}, 0, 1},
-		"held, then released":           {[]mail{{points: 11, change: verdict("held")}, {points: 11, change: release}}, 1, 0},
+		"held, then released":           {[]mail{{points: 11, change: verdict("held")}, {points: 11, change: release}}, 0, 1},
+		"released, and he writes again": {[]mail{{text: "a", change: release}, {text: "b"}, {text: "c"}}, 2, 0},
 		"deferred":                      {[]mail{{points: 7, change: verdict("deferred")}}, 0, 0},
 		"by a tenant's strict settings": {[]mail{{points: 2, change: strict}}, 0, 0},
 		"on an allow list":              {[]mail{{points: 7, change: allowed}}, 0, 0},

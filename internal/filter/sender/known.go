@@ -24,7 +24,7 @@ type Reports interface {
 // Known decides which senders are known, by their Account. Only their mail counts as good mail: most
 // spam is authenticated too, and some is delivered.
 //
-// People decide first: the latest release or report of the tenant, or of an operator. Without one,
+// People decide first: the latest report of the tenant, or of an operator. Without one,
 // a sender is known After his first clean message, or once the tenant has written to him or has his mail in
 // its folders, unless mail of his was stopped. Each of these facts is forgotten 36 days after it last happened.
 //
@@ -43,7 +43,7 @@ const (
 	withdrawn = iota
 	stopped
 	seen
-	vouched
+	vouched // stored up to 0.6.0, for a release or a report of ham. Nothing tells these apart, so it holds until it expires
 	doubted
 
 	// met is the value for a sender's clean mail to one tenant. There are many such labels, and a lost one only
@@ -208,16 +208,13 @@ func (k *Known) Seen(name string) { k.keep(name, "seen", seen) }
 // Stopped records that mail of a sender was tagged, held or refused.
 func (k *Known) Stopped(name string) { k.keep(name, "stopped", stopped) }
 
-// WrittenTo records that a person of a tenant has written to a sender. Unlike Vouch it outweighs neither a report
+// WrittenTo records that a person of a tenant has written to a sender. It outweighs neither a report
 // nor stopped mail: people answer spam too, and the accounts of partners get stolen.
 func (k *Known) WrittenTo(tenant, name string) { k.keep(name, writtenBy(tenant), seen) }
 
 func writtenBy(tenant string) string { return "written\x00" + strings.ToLower(tenant) }
 
 func metBy(tenant string) string { return "met\x00" + strings.ToLower(tenant) }
-
-// Vouch records a release. The tenant "" is an operator, who speaks for all.
-func (k *Known) Vouch(tenant, name string) { k.set(tenant, name, vouched) }
 
 // Pardon ends the doubts that releases up to 0.5.0 have noted for reports without a record, in all tenants.
 func (k *Known) Pardon(name string) {

@@ -38,7 +38,7 @@ func TestKnown(t *testing.T) {
 			verb, tenant, _ := strings.Cut(step, ":")
 			map[string]func(){
 				"seen": func() { k.Seen("x.test") }, "stopped": func() { k.Stopped("x.test") },
-				"vouch": func() { k.Vouch(tenant, "x.test") }, "doubt": func() { k.set(tenant, "x.test", doubted) },
+				"vouch": func() { k.set(tenant, "x.test", vouched) }, "doubt": func() { k.set(tenant, "x.test", doubted) },
 				"withdraw": func() { k.set(tenant, "x.test", withdrawn) }, "pardon": func() { k.Pardon("x.test") },
 				"day": func() { at = at.Add(24 * time.Hour) }, "month": func() { at = at.Add(30 * 24 * time.Hour) },
 			}[verb]()

@@ -108,26 +108,25 @@ func agree(a, b Standing) Standing {
 	return a
 }
 
-// ObserveOutcome records whether an authenticated sender's message was clean, stopped or released.
+// IsReleased reports whether a person has released a message from the quarantine at its sender. Nothing may be learned
+// from that: people release mail in order to read it, and the message has counted when it was held.
+func IsReleased(o *filter.Outcome) bool {
+	return slices.ContainsFunc(o.Recipients, func(to filter.RecipientOutcome) bool { return to.Released })
+}
+
+// ObserveOutcome records whether an authenticated sender's message was clean or stopped.
 func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.Outcome) {
 	s, _ := Placed.LastOfOutcome(o)
-	if s.Name == "" {
+	if s.Name == "" || IsReleased(&o) {
 		return
 	}
-	account, released := s.Account(), false
-	for _, to := range o.Recipients {
-		at := slices.IndexFunc(e.Recipients, func(r filter.Recipient) bool { return to.Released && r.To.Same(to.To) })
-		if released = released || to.Released; at >= 0 && to.Verdict == "delivered" {
-			m.Known.Vouch(e.Recipients[at].Tenant(), account)
-		}
-	}
+	account := s.Account()
 	clean, bad := Judge(&o)
 	// A tag by the tenant's own settings does not count: a rule that tags new senders would keep them new.
 	if s.Outside && o.Verdict == "delivered" && !bad && !isMarkedLocally(&o) && !IsSwayed(&o) && ownScore(&o) < doubtful {
 		m.meet(cmp.Or(account, s.Name), e)
 	}
 	switch {
-	case released: // that counts for its tenant only
 	case IsSwayed(&o): // a model's word neither makes a sender known, nor keeps him from it
 	case clean:
 		m.Known.Seen(account)
@@ -166,6 +165,9 @@ const doubtful = 4
 // if there were none. But it is not bad if they have let it pass, or the sender's reputation would undo them; and not
 // clean while it is held at its sender, as it comes again and again.
 func Judge(o *filter.Outcome) (clean, bad bool) {
+	if IsReleased(o) {
+		return false, false
+	}
 	clean, bad = judgeOutcome(viewInCommon(o))
 	return clean && o.Verdict != "held", bad && isStopped(o)
 }

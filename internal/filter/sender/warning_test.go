@@ -69,7 +69,7 @@ func TestWhoIsNew(t *testing.T) {
 		"shadowed": {Verdict: "delivered", Shadow: policy.Reject, Rule: "antivirus.infected"},
 		"for-new":  {Verdict: "delivered", Tagged: true, Rule: RuleFirst, Score: 7, Threshold: 6, Findings: own},
 		"by-rule":  {Verdict: "delivered", Tagged: true, Rule: "user.stranger"},
-		"released": {Verdict: "delivered", Score: 12, Recipients: []filter.RecipientOutcome{{To: wire.PathOf("ann", "a.test"), Verdict: "delivered", Released: true}}},
+		"released": {Verdict: "delivered", Recipients: []filter.RecipientOutcome{{To: wire.PathOf("ann", "a.test"), Verdict: "delivered", Released: true}}},
 	}
 	for steps, isNew := range map[string]bool{
 		"": true, "clean day day clean": true, "clean day day day": false,
@@ -77,7 +77,7 @@ func TestWhoIsNew(t *testing.T) {
 		"doubtful month": true, "tagged month": true, "deferred month": true, "shadowed month": true, "forged month": true,
 		// The tenant's own rule about new senders must not keep them new.
 		"for-new month": false, "by-rule month": false,
-		"released": false, "written": false, "filed": false, "operator": true,
+		"released month": true, "written": false, "filed": false, "operator": true,
 		"clean month tagged": false,
 	} {
 		at := time.Now()
@@ -91,7 +91,7 @@ func TestWhoIsNew(t *testing.T) {
 			case "written":
 				k.WrittenTo("a.test", "x.test")
 			case "operator":
-				k.Vouch("", "x.test")
+				k.set("", "x.test", vouched)
 				k.File(t.Context(), "", []string{"x.test"})
 			case "filed":
 				k.File(t.Context(), "a.test", []string{"x.test"})

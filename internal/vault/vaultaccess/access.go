@@ -22,8 +22,6 @@ type Access struct {
 	Restore func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error)
 	// ReleaseStray is Release for an entry that no user has. Nil: Release is.
 	ReleaseStray func(ctx context.Context, e vault.Entry) (wire.Reply, error)
-	// Learn is told of each message that was held as spam and has been released. Nil: nobody is.
-	Learn func(ctx context.Context, e vault.Entry)
 }
 
 // A Handle stands for an Access.

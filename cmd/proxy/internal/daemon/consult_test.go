@@ -20,6 +20,7 @@ import (
 	"sluice/filter/literal"
 	"sluice/internal/testkit/llmtest"
 	"sluice/internal/testkit/proxytest"
+	"sluice/internal/testkit/released"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -216,7 +217,7 @@ func TestAnswersToOurMailAreNotSent(t *testing.T) {
 
 func TestFailingDNSSendsNoKnownSendersMailToTheModel(t *testing.T) {
 	h := startConsultHost(t, llmtest.Say("spam"), "", "thresholds: {tag: 20}\n")
-	h.site.Config().NewKnownSenders(h.pod).Vouch("", "firm1.test")
+	released.VouchForSender(h.pod, "", "firm1.test")
 	h.dns.Set(t, ". SERVFAIL")
 	h.want(firmLetter{firm: 1, subject: "Known"}, "inbox", 0)
 	h.want(firmLetter{firm: 0, subject: "Our own domain", from: "news@school.test"}, "inbox", 0)

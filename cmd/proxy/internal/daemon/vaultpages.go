@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"errors"
-	"time"
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/filter/sender"
@@ -15,14 +14,13 @@ import (
 )
 
 // deskVault returns the vault as the quarantine and the console need it, or nil if there is none.
-func (s *shelving) deskVault(here *site.Site, rp *reporting) *vaultaccess.Handle {
+func (s *shelving) deskVault(here *site.Site) *vaultaccess.Handle {
 	if s == nil {
 		return nil
 	}
 	courier := s.courier
 	return vaultaccess.Wrap(&vaultaccess.Access{
 		Shelves: s.vault, TenantOf: here.TenantOf, TenureOf: here.TenureOf,
-		Learn: func(ctx context.Context, e vault.Entry) { rp.learnFromRelease(ctx, s.vault, e) },
 		Release: func(ctx context.Context, e vault.Entry) (wire.Reply, error) {
 			return replyToPerson(courier.Release(ctx, e))
 		},
@@ -41,38 +39,6 @@ func replyToPerson(r wire.Reply, err error) (wire.Reply, error) {
 		return wire.Reply{Code: 550, Enhanced: "5.1.2", Text: "The recipient's domain has been moved or removed"}, nil
 	}
 	return r, err
-}
-
-// lessonTime is how long the answer to a release waits for what is learned from it: 5 s.
-const lessonTime = 5 * time.Second
-
-// learnFromRelease does for a message from the vault what modules do when released mail passes them: it vouches for
-// its sender, and enters its recipient's report of ham.
-func (rp *reporting) learnFromRelease(ctx context.Context, v *vault.Vault, e vault.Entry) {
-	ctx, cancel := context.WithTimeout(ctx, lessonTime)
-	defer cancel()
-	report := reports.Report{Ham: true, Implied: true}
-	if rp.setReporter(&report, e.Card.Mailbox) != nil {
-		return // not reached: the mailbox was a recipient
-	}
-	name, recalled := rp.findProvenName(e), rp.campaigns != nil && rp.desk.Recall(ctx, &report, e.Card.Tracking) == nil
-	if recalled && name != "" {
-		name = report.Domain // it may be a service's customer
-	}
-	rp.site.Config().NewKnownSenders(rp.pod).Vouch(report.Tenant, name)
-	if rp.campaigns == nil {
-		return
-	}
-	var err error
-	if !recalled { // the pod that judged it has forgotten it
-		err = rp.readStored(ctx, &report, v, e)
-	}
-	if err == nil {
-		_, _, _, err = rp.desk.Submit(ctx, report)
-	}
-	if err != nil {
-		rp.log.Info("nothing learned from a release", "id", e.Card.Tracking)
-	}
 }
 
 // findProvenName returns the name of an entry's authenticated sender, or "".
