@@ -50,8 +50,9 @@ type detectRow struct {
 	Messages   int                        `json:"messages"`
 	Noted      int                        `json:"authentication_noted"`
 	Reported   int                        `json:"reported"`
-	Doubted    int                        `json:"doubted"`  // with doubtedScore or more
-	Verdicts   map[string]map[verdict]int `json:"verdicts"` // by filter
+	Doubted    int                        `json:"doubted"`    // with doubtedScore or more
+	StoppedAt  map[int]int                `json:"stopped_at"` // by Sluice, if it tagged from each of thresholds
+	Verdicts   map[string]map[verdict]int `json:"verdicts"`   // by filter
 }
 
 func detectCommand(ctx context.Context, args []string) error {
@@ -169,12 +170,14 @@ func (d *detectRun) checkFlags(others, settings string) error {
 
 // measure has all filters judge the messages, and returns the names of those that ran.
 func (d *detectRun) measure(ctx context.Context, r *result, trials []*trial) ([]string, error) {
-	note, err := d.forgetReplayed(ctx, trials)
-	if err != nil {
-		return nil, err
-	}
-	if note != "" {
-		r.note("%s", note)
+	for _, file := range []shippedFile{shippedStarter, shippedBackground} {
+		note, err := d.forgetReplayed(ctx, file, trials)
+		if err != nil {
+			return nil, err
+		}
+		if note != "" {
+			r.note("%s", note)
+		}
 	}
 	if err := d.replay(ctx, trials); err != nil {
 		return nil, err
@@ -207,6 +210,15 @@ func (d *detectRun) measure(ctx context.Context, r *result, trials []*trial) ([]
 
 // doubtedScore is the score from which "greylist: doubt" delays a new sender's mail.
 const doubtedScore = 4
+
+// thresholds are the scores at which verdicts are compared. A change that only moves mail from one to the next is no gain.
+var thresholds = []int{4, 5, 6}
+
+// isStoppedAt reports whether the message reaches a score, or was stopped anyway.
+func (t *trial) isStoppedAt(score int) bool {
+	v := t.Verdicts[peerSluice]
+	return t.Score >= float64(score) || v == verdictTagged || v == verdictRefused
+}
 
 // allCollections is the name of the row that sums up a label.
 const allCollections = "all"
@@ -265,11 +277,14 @@ func countParts(trials []*trial, label string) (rows []*detectRow) {
 
 func (row *detectRow) add(t *trial) {
 	if row.Messages++; row.Verdicts == nil {
-		row.Verdicts = map[string]map[verdict]int{}
+		row.Verdicts, row.StoppedAt = map[string]map[verdict]int{}, map[int]int{}
 	}
 	row.Noted += btoi(t.origin.noted)
 	row.Reported += btoi(t.Reported)
 	row.Doubted += btoi(t.Score >= doubtedScore)
+	for _, score := range thresholds {
+		row.StoppedAt[score] += btoi(t.isStoppedAt(score))
+	}
 	for filter, v := range t.Verdicts {
 		if row.Verdicts[filter] == nil {
 			row.Verdicts[filter] = map[verdict]int{}
@@ -304,7 +319,7 @@ func (d *detectRun) report(r *result, trials []*trial, filters []string) {
 	}
 	r.Figures = figures
 	r.note("noted: has a receiver's results of authentication; damaged: stored without an author, or with a broken header")
-	r.note("deferred mail was not sent again, and counts as neither stopped nor touched")
+	r.note("deferred mail was not sent again, and counts only by its points")
 	if d.learn {
 		r.note("%s", d.learned)
 	}
@@ -314,7 +329,10 @@ func (d *detectRun) report(r *result, trials []*trial, filters []string) {
 }
 
 func verdictTable(rows, parts []*detectRow, filters []string) *table {
-	t := &table{head: []string{"collection", "messages", "noted", "reported", "deferred", "4+ points"}}
+	t := &table{head: []string{"collection", "messages", "noted", "reported", "deferred"}}
+	for _, score := range thresholds {
+		t.head = append(t.head, fmt.Sprintf("%d+ points", score))
+	}
 	for _, name := range filters {
 		t.head = append(t.head, cmp.Or(rivals[name].label, "Sluice"))
 	}
@@ -323,8 +341,11 @@ func verdictTable(rows, parts []*detectRow, filters []string) *table {
 			t.rule()
 		}
 		cells := []string{row.Collection}
-		for _, n := range []int{row.Messages, row.Noted, row.Reported, row.Verdicts[peerSluice][verdictDeferred], row.Doubted} {
+		for _, n := range []int{row.Messages, row.Noted, row.Reported, row.Verdicts[peerSluice][verdictDeferred]} {
 			cells = append(cells, strconv.Itoa(n))
+		}
+		for _, score := range thresholds {
+			cells = append(cells, fmt.Sprintf("%.1f %% (%d)", 100*float64(row.StoppedAt[score])/float64(row.Messages), row.StoppedAt[score]))
 		}
 		for _, name := range filters {
 			tagged, refused := row.Verdicts[name][verdictTagged], row.Verdicts[name][verdictRefused]

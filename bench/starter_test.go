@@ -22,7 +22,7 @@ func TestDetectUsesNoModelThatKnowsTheMail(t *testing.T) {
 	}
 	replay := func(binary, collection string) (used []byte, err error) {
 		d := &detectRun{env: &env{scratch: dir, binary: binary}, folder: dir}
-		if _, err := d.forgetReplayed(t.Context(), []*trial{{storedMail: &storedMail{collection: collection}}}); err != nil {
+		if _, err := d.forgetReplayed(t.Context(), shippedStarter, []*trial{{storedMail: &storedMail{collection: collection}}}); err != nil {
 			return nil, err
 		}
 		return os.ReadFile(d.binary)

@@ -148,10 +148,10 @@ func TestEverydayMailAfterLearning(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &r); err != nil || r.Learned == nil || !r.Learned.TagsAlone {
 		t.Fatal(out, errs)
 	}
-	if trial := r.Learned.Trial; trial.SpamStopped < trial.Spam*8/10 || trial.Everyday != everydayMessages || trial.EverydayStopped > everydayMessages*3/100 {
+	if trial := r.Learned.Trial; trial.SpamStopped < trial.Spam*8/10 || trial.Everyday != everydayMessages || trial.EverydayStopped > everydayMessages/100 {
 		t.Errorf("%+v", trial)
 	}
-	s.wantLeftAlone(3)
+	s.wantLeftAlone(1)
 }
 
 // The model's points tag with those of other rules, can be turned off, and teach nothing.

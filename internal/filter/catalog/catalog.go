@@ -48,7 +48,6 @@ type Flags uint
 // The flags.
 const (
 	Failure       Flags = 1 << iota // a module could not judge the message
-	Everyday                        // it tells little more than that a program wrote the message, or a small site sent it
 	AboutSender                     // an allow entry helps against it, although its class is not policy.Sender
 	AboutName                       // a forwarder's name for the author matches it, too
 	AboutDocument                   // the file is a document, whatever its name

@@ -51,8 +51,8 @@ var LLM = Table{
 // Learned has the rules of the module learned.
 var Learned = Table{
 	{Name: "learned.score", Reason: likeKnownSpam, Text: "The message resembles the spam that the filter has learned from.",
-		Note: "It looks more like spam than nearly all of your good mail. Scores up to 5, or up to 7 once the model has proven itself: mostly by its words, as your examples and the starter model read them. Up to 2 for a known sender. Never up to `reject`. With `learned.model`, 3 or 5."},
-	{Name: "learned.good", Reason: likeGoodMail, Text: "The message looks less like spam than most of your good mail.", Note: "Scores -2."},
+		Note: "It is more like your spam than like good mail, and the starter model's reading adds or takes points. Scores up to 5, or up to 7 once the model has proven itself. Up to 2 for a sender that people have made known. Never up to `reject`. With `learned.model`, 3 or 5."},
+	{Name: "learned.good", Reason: likeGoodMail, Text: "The message looks less like spam than most of your good mail.", Note: "Scores -2, and only for a known sender unless `learned.model` is set."},
 	ignoredFailure("learned.failed"),
 }
 

@@ -6,7 +6,7 @@ import "sluice/policy"
 // scores.
 var Auth = Table{
 	{Name: "auth.author", Score: -0.5, Class: policy.Sender, Reason: confirmed, Text: "The domain in From authenticates the message: SPF or DKIM passes for it."},
-	{Name: "auth.nobody", Score: 1, Class: policy.Sender, Reason: noProof, Flags: Everyday,
+	{Name: "auth.nobody", Score: 1, Class: policy.Sender, Reason: noProof,
 		Text:     "No domain authenticates the message: neither SPF nor DKIM passes for any.",
 		Enhanced: "5.7.26", Reply: "Neither SPF nor DKIM passes for any domain"},
 	{Name: "auth.forged", Score: 4, Force: policy.Reject, Class: policy.Sender, Reason: forged, Gravity: Phishing,
@@ -32,7 +32,7 @@ var Auth = Table{
 	{Name: "auth.no_origin", Score: 2, Class: policy.Sender, Reason: noProof, Text: "The server that sent the message has no host name either.",
 		Note:     "Applies only beside `auth.no_domain`.",
 		Enhanced: "5.7.27", Reply: "The sender's domain takes no mail, and your server has no host name"},
-	{Name: "auth.own_domain", Score: 2, Class: policy.Sender, Reason: ownUnproven, Gravity: Fraud, Flags: Everyday,
+	{Name: "auth.own_domain", Score: 2, Class: policy.Sender, Reason: ownUnproven, Gravity: Fraud,
 		Text:     "From is in the recipient's own domain, and no domain authenticates the message.",
 		Enhanced: "5.7.26", Reply: "Mail from your recipient's own domain needs SPF or DKIM"},
 	{Name: "auth.own_by_other", Score: 2, Class: policy.Sender, Reason: ownByOther, Gravity: Fraud,

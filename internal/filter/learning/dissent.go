@@ -20,9 +20,9 @@ const (
 // without its dissenters, and the second model is taken if it judges the others' examples much better.
 // Dissenters may be right about their own mail, which is why the second model does not score it:
 // nobody gets points from a model that ignores his objections.
-func fitSet(ctx context.Context, all []*example) *model {
+func fitSet(ctx context.Context, bg backgroundFunc, all []*example) *model {
 	good, spam := chooseLessons(all)
-	first := fit(ctx, good, spam)
+	first := fit(ctx, bg, good, spam)
 	if first == nil {
 		return nil
 	}
@@ -34,7 +34,7 @@ func fitSet(ctx context.Context, all []*example) *model {
 	}
 	isDissenting := func(x *example) bool { return x.dissents(first.dissenters) }
 	good, spam = chooseLessons(slices.DeleteFunc(slices.Clone(all), isDissenting))
-	second := fit(ctx, good, spam)
+	second := fit(ctx, bg, good, spam)
 	switch {
 	case second == nil:
 		return nil
@@ -101,7 +101,7 @@ type hearing struct {
 }
 
 func (h *hearing) add(x *example, sum float64) {
-	contradicted := x.Spam != (sum > 0)
+	contradicted := x.Spam != (sum > spamSum/2)
 	h.examples = h.examples.plus(contradicted)
 	if x.Source == byUser {
 		h.reports[x.Tenant] = h.reports[x.Tenant].plus(contradicted)

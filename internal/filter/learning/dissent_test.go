@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+
+	"sluice/internal/filter/sender"
 )
 
 // makeReports returns a tenant's reports about n messages each of good mail and of spam.
@@ -31,12 +33,12 @@ func TestDissenters(t *testing.T) {
 		"the rest fails by itself": {slices.Concat(makeReports(2, 100, true), unreported), false, nil},
 	} {
 		all := slices.Concat(honest, c.more)
-		m := fitSet(t.Context(), all)
+		m := fitSet(t.Context(), noBackground, all)
 		if m.counts() != c.counts || !slices.Equal(m.leftOut, c.leftOut) || (m.describeLack() == "") != c.counts {
 			t.Errorf("%s: counts: %t, without %v; %s", name, m.counts(), m.leftOut, m.describeLack())
 		}
 		slices.Reverse(all)
-		if !reflect.DeepEqual(m, fitSet(t.Context(), all)) {
+		if !reflect.DeepEqual(m, fitSet(t.Context(), noBackground, all)) {
 			t.Errorf("%s: the order of examples matters", name)
 		}
 	}
@@ -79,11 +81,15 @@ func TestOneTenantsReportsSpareSenderElsewhere(t *testing.T) {
 			t.Errorf("%s: %v points, want %v", to, got, want)
 		}
 	}
+	p.doRound(t.Context())
+	before := p.send(mail{domain: "carrier.test", text: notice(99), forged: true})
 	for i := range 6 {
 		report(fmt.Sprint("notice", i), "eve@z.test", "z.test", i)
 	}
 	check("eve@z.test", strangerPoints)
-	check("ann@y.test", 0)
+	if check("ann@y.test", before); before >= sender.DoubtfulScore {
+		t.Errorf("%v points before any report", before)
+	}
 	report("second", "joe@w.test", "w.test", 7)
 	check("ann@y.test", strangerPoints)
 }

@@ -14,5 +14,6 @@
 //
 // A Lesson brings examples from folders of stored mail, without what their receiver added and without what is misfiled.
 //
-// Package starter has a second opinion on the text, without which the model's points are tempered.
+// Every fit also gets the good mail of package background, which is never stored, shared or counted. Package starter
+// has a second opinion on the text, which adds to the model's points or takes from them.
 package learning

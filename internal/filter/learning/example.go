@@ -44,7 +44,7 @@ type head struct {
 	Sender  uint64
 	Tenant  uint64 // 0: an operator has reported a file
 	Arrived int64  // Unix time in nanoseconds
-	Known   bool   // the sender was known
+	Known   bool   // the sender was known, and by more than time if the message was doubtful
 	label
 }
 

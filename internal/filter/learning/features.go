@@ -7,6 +7,8 @@ import (
 	"math/bits"
 
 	"github.com/zeebo/xxh3"
+
+	"sluice/internal/filter/learning/background"
 )
 
 // The groups of features. Each is divided by the root of its size, so that all three weigh the same.
@@ -37,7 +39,7 @@ func (f *features) isEmpty() bool { return len(f.list) == 0 }
 // Weights has a weight for each feature: text in the first half, all else in the second.
 type weights [2][half]float32
 
-// sum returns how much features look like spam, as the logarithm of the odds.
+// sum returns how much features look like spam.
 func (w *weights) sum(f *features) (sum float64) {
 	list := f.list
 	for g, n := range f.sizes {
@@ -49,11 +51,6 @@ func (w *weights) sum(f *features) (sum float64) {
 		sum += float64(part) / math.Sqrt(float64(max(n, 1)))
 	}
 	return sum
-}
-
-// sumText returns the part of the sum that is the text's.
-func (w *weights) sumText(f *features) float64 {
-	return w.sum(&features{list: f.list, sizes: [groups]uint16{textGroup: f.sizes[textGroup]}})
 }
 
 // move changes the weights of features, so that each group's part of their sum grows by step.
@@ -131,27 +128,33 @@ func mix(x, mask, factor uint64) uint16 {
 
 // A collector collects the features of one message, each once.
 type collector struct {
-	key    *key
-	groups [groups][]uint16
+	key      *key
+	unhashed *background.Mail // also gets the features, if it is not nil
+	groups   [groups][]uint16
 	// Each half is cleared just before its first use, which also brings it into the processor's cache.
 	seen [2][half / 64]uint64
 }
 
 func (c *collector) reset() {
+	c.unhashed = nil
 	for g := range c.groups {
 		c.groups[g] = c.groups[g][:0]
 	}
 }
 
-// add adds a feature to a group other than that for text, and reports whether it is new.
+// add adds a feature to a group, and reports whether it is new. Pieces of text must come before all others.
 func (c *collector) add(group int, feature uint64) bool {
-	if len(c.groups[buildGroup])+len(c.groups[markupGroup]) == 0 {
-		clear(c.seen[1][:])
+	seen := &c.seen[min(group, 1)]
+	if len(c.groups[group])+len(c.groups[buildGroup])+len(c.groups[markupGroup]) == 0 {
+		clear(seen[:])
 	}
 	i := c.key.index(feature)
-	word, bit := &c.seen[1][i/64], uint64(1)<<(i%64)
+	word, bit := &seen[i/64], uint64(1)<<(i%64)
 	if *word&bit != 0 || len(c.groups[group]) == mostFeatures[group] {
 		return false
+	}
+	if c.unhashed != nil {
+		c.unhashed.Facts[group-buildGroup] = append(c.unhashed.Facts[group-buildGroup], feature)
 	}
 	*word |= bit
 	c.groups[group] = append(c.groups[group], i)

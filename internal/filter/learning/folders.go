@@ -251,10 +251,10 @@ func (n *Lesson) Finish(ctx context.Context) (Summary, error) {
 		s.Counts, s.Lack = false, "The model rests on other tenants' examples, which contradict these."
 	}
 	if s.TagsAlone = s.Counts && m.tagsAlone(); s.Counts && !n.Undo {
-		s.Trial = n.try(ctx, m, tests)
+		s.Trial = n.try(m, tests)
 		n.tryEveryday(ctx, m, s.Trial)
 	}
-	n.changeKnown(ctx, m, tests, misfiled)
+	n.changeKnown(ctx, misfiled)
 	n.keep(ctx)
 	out := &s.LeftOut
 	out.Surplus = s.Read.sum() - s.Taken.sum() - out.Old - out.TooLarge - out.Unreadable - out.Impersonal - out.Misfiled - out.Reported
@@ -337,13 +337,13 @@ func (n *Lesson) takeBack() {
 }
 
 // changeKnown makes the senders known or, for an undo, takes that back.
-func (n *Lesson) changeKnown(ctx context.Context, m *model, tests []test, misfiled []*example) {
+func (n *Lesson) changeKnown(ctx context.Context, misfiled []*example) {
 	var err error
 	s := &n.summary
 	if n.Undo {
 		s.Senders, err = n.Known.Unfile(ctx, n.Tenant, slices.Collect(maps.Keys(n.named)))
 	} else {
-		s.Senders, err = n.makeKnown(ctx, m, tests, misfiled)
+		s.Senders, err = n.makeKnown(ctx, misfiled)
 	}
 	if errors.Is(err, sender.ErrShare) {
 		s.Limits = append(s.Limits, "Not all senders were made known: "+err.Error()+".")
@@ -356,8 +356,8 @@ func (n *Lesson) changeKnown(ctx context.Context, m *model, tests []test, misfil
 }
 
 // makeKnown makes those known who were written to, and those who have written, unless as much of their mail is spam.
-func (n *Lesson) makeKnown(ctx context.Context, m *model, tests []test, misfiled []*example) (int, error) {
-	balance, passed := map[uint64]int{}, map[uint64]bool{}
+func (n *Lesson) makeKnown(ctx context.Context, misfiled []*example) (int, error) {
+	balance := map[uint64]int{}
 	for _, x := range n.staged.list() {
 		balance[x.Sender] += 1 - 2*btoi(x.Spam)
 	}
@@ -366,9 +366,6 @@ func (n *Lesson) makeKnown(ctx context.Context, m *model, tests []test, misfiled
 			balance[x.Sender] -= 1 - 2*btoi(x.Spam)
 		}
 	}
-	for _, t := range tests {
-		passed[t.Sender] = passed[t.Sender] || m.counts() && n.owns(t.example) && !t.Spam
-	}
 	var names []string
 	for name, why := range n.named {
 		hash := n.learner.key.hash(ofSender, name)
@@ -376,13 +373,7 @@ func (n *Lesson) makeKnown(ctx context.Context, m *model, tests []test, misfiled
 			names = append(names, name)
 		}
 	}
-	known, err := n.Known.File(ctx, n.Tenant, names)
-	for _, name := range names[:known] {
-		if passed[n.learner.key.hash(ofSender, name)] {
-			n.Known.Pass(name) // if that is lost, his next message is vetted
-		}
-	}
-	return known, err
+	return n.Known.File(ctx, n.Tenant, names)
 }
 
 // keep saves the examples in the stores.

@@ -283,19 +283,21 @@ func TestProvenModelTagsAlone(t *testing.T) {
 		if s.TagsAlone != (want == surePoints) || p.Status().TagsAlone != s.TagsAlone {
 			t.Errorf("%d examples: %+v", n, s)
 		}
-		links := strings.Repeat(` <a href="https://new.test/">claim</a>`, mostPlainLinks+1)
+		links := strings.Repeat(` <a href="https://new.test/">claim</a>`, 3)
 		for name, c := range map[string]struct {
 			mail
 			points float64
 		}{
-			"a stranger's spam":    {mail{domain: "new.test", text: plain(900) + links}, want},
-			"with a trait":         {mail{domain: "new2.test", text: plain(901), points: 1}, want},
-			"a known sender's":     {mail{domain: "firm1.test", text: plain(902) + links}, knownPoints},
-			"a letter in Japanese": {mail{domain: "home.test", text: "来週の打ち合わせは火曜日でよろしいでしょうか。"}, leaningPoints},
+			"a stranger's spam": {mail{domain: "new.test", text: plain(900) + links}, want},
+			"with a trait":      {mail{domain: "new2.test", text: plain(901), points: 1}, want},
+			"a known sender's":  {mail{domain: "firm1.test", text: plain(902) + links}, knownPoints},
 		} {
 			if points := p.send(c.mail); points != c.points {
 				t.Errorf("%d examples, %s: %v points, want %v", n, name, points, c.points)
 			}
+		}
+		if points := p.send(mail{domain: "home.test", text: "来週の打ち合わせは火曜日でよろしいでしょうか。"}); points >= surePoints {
+			t.Errorf("%d examples: a letter in Japanese is tagged for its form", n)
 		}
 	}
 }

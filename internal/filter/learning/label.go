@@ -155,7 +155,7 @@ func (l *Learner) makeExample(q query, found *example, o Opinion) *example {
 		*x = *found
 		x.Message = cmp.Or(q.message, x.Message) // an undo has only the id
 	case o.Sample != nil:
-		if o.User != "" && !o.Ham && !o.Undo && findStandings(l.listExamples()).known[o.Sample.claimed] {
+		if o.User != "" && !o.Ham && !o.Undo && findStandings(l.listExamples()).known[o.Sample.claimed] > 0 {
 			return nil // it may be a known sender's, and nothing proves that it is
 		}
 		x.Text, x.Sender = o.Sample.text, o.Sample.sender

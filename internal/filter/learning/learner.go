@@ -28,7 +28,7 @@ type Config struct {
 type Settings struct {
 	On     bool          // false: all examples are dropped
 	Every  time.Duration // between two rounds; above 0
-	Memory int64         // octets for examples and weights, but for those of partial models; at least LeastMemory
+	Memory int64         // octets for examples and weights, but for partial models and the background; at least LeastMemory
 }
 
 // LeastMemory is the least Settings.Memory: 4 MiB, for some 120 examples of each label.
@@ -40,16 +40,17 @@ const workMemory = 21 << 17
 
 // A Learner has the examples and the model of one pod. It survives a reload of the configuration.
 type Learner struct {
-	config   Config
-	key      *key
-	settings atomic.Pointer[Settings]
-	model    atomic.Pointer[model] // never nil
-	waiting  waiting
-	opinions chan Opinion
-	reset    chan struct{} // the settings have changed
-	offered  chan struct{} // another pod has brought examples that should count at once
-	keeper   keeper
-	teaching atomic.Bool // a Lesson is open
+	config     Config
+	key        *key
+	background backgroundFunc
+	settings   atomic.Pointer[Settings]
+	model      atomic.Pointer[model] // never nil
+	waiting    waiting
+	opinions   chan Opinion
+	reset      chan struct{} // the settings have changed
+	offered    chan struct{} // another pod has brought examples that should count at once
+	keeper     keeper
+	teaching   atomic.Bool // a Lesson is open
 
 	fetching sync.Mutex        // held while another pod is asked; guards cursors
 	cursors  map[string]uint64 // by pod: its last change that is merged here
@@ -70,6 +71,7 @@ func New(c Config, s Settings) *Learner {
 		config: c, key: newKey(c.Key), opinions: make(chan Opinion, mostOpinions), reset: make(chan struct{}, 1),
 		offered: make(chan struct{}, 1), cursors: map[string]uint64{}, set: set{entries: map[uint64]entry{}},
 	}
+	l.background = sync.OnceValue(l.key.hashBackground)
 	l.model.Store(new(model))
 	l.Set(s)
 	if c.Pods != nil {
@@ -233,7 +235,7 @@ func (l *Learner) countChanges() uint64 {
 // fitLocked replaces the model, and returns the tests of that for a tenant. The caller must hold fitting.
 func (l *Learner) fitLocked(ctx context.Context, tenant uint64) (tests []test) {
 	changes := l.countChanges()
-	next := fitAll(ctx, l.listExamples(), int(l.settings.Load().Memory/memoryOfOwnModel))
+	next := fitAll(ctx, l.background, l.listExamples(), int(l.settings.Load().Memory/memoryOfOwnModel))
 	if next == nil {
 		return nil
 	}

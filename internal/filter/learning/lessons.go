@@ -11,18 +11,18 @@ type relation struct{ sender, tenant uint64 }
 
 // standings is what a set of examples says about their senders.
 type standings struct {
-	known   map[uint64]bool       // mail came while he was known to some tenant
+	known   map[uint64]int        // messages that came while he was known to some tenant
 	trusted map[relation]bool     // to this one
-	stopped map[uint64]bool       // mail of his is spam, by the evidence or by its score
+	stopped map[uint64]int        // messages of his that are spam, by the evidence or by its score
 	words   map[relation]*example // the last that a person has said
 }
 
 func findStandings(all []*example) standings {
-	s := standings{map[uint64]bool{}, map[relation]bool{}, map[uint64]bool{}, map[relation]*example{}}
+	s := standings{map[uint64]int{}, map[relation]bool{}, map[uint64]int{}, map[relation]*example{}}
 	for _, x := range all {
 		r := relation{x.Sender, x.Tenant}
 		if x.Known {
-			s.known[x.Sender], s.trusted[r] = true, true
+			s.known[x.Sender], s.trusted[r] = s.known[x.Sender]+1, true
 		}
 		if x.Source == byOperator {
 			r.tenant = 0
@@ -30,7 +30,7 @@ func findStandings(all []*example) standings {
 		switch last := s.words[r]; {
 		case x.Undone, x.isFiled(): // folders have mistakes
 		case !x.isPersonal():
-			s.stopped[x.Sender] = s.stopped[x.Sender] || x.Spam
+			s.stopped[x.Sender] += btoi(x.Spam)
 		case last == nil || x.Labelled > last.Labelled || x.Labelled == last.Labelled && x.ID > last.ID:
 			s.words[r] = x
 		}
@@ -52,8 +52,13 @@ func (s *standings) isTrusted(x *example) bool {
 	if word := s.findWord(x); word != nil {
 		return !word.Spam
 	}
-	return s.trusted[relation{x.Sender, x.Tenant}] && !s.stopped[x.Sender]
+	// An established sender is forgiven one stopped message, which may be a false positive.
+	return s.trusted[relation{x.Sender, x.Tenant}] && s.stopped[x.Sender] <= btoi(s.known[x.Sender] >= leastHabit)
 }
+
+// isEstablished reports whether x is of a sender whose mail neither a score nor a user makes an example of spam. A few
+// harmless letters are not enough for that.
+func (s *standings) isEstablished(x *example) bool { return x.Known || s.known[x.Sender] >= leastHabit }
 
 // teaches reports whether x is to be learned from.
 func (s *standings) teaches(x *example) bool {
@@ -66,9 +71,9 @@ func (s *standings) teaches(x *example) bool {
 		word := s.findWord(x)
 		return word == nil || !word.Spam
 	case x.Source == byScore:
-		return !s.known[x.Sender] && !s.isTrusted(x)
+		return !s.isEstablished(x) && !s.isTrusted(x)
 	case x.Source == byUser && x.Spam: // people report newsletters that others want
-		return !s.known[x.Sender]
+		return !s.isEstablished(x)
 	}
 	return true
 }

@@ -9,6 +9,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/filter/learning/background"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
@@ -43,7 +44,7 @@ func (m Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure:
 type judging struct {
 	panel   panel           // nil: none counts
 	placing *sender.Placing // nil: not known yet
-	circumstances
+	second  Second
 	reading *reading       // nil: the features are not complete yet
 	take    func(*scanner) // if set, it gets the finished scanner, and nothing is scored
 }
@@ -52,7 +53,8 @@ type judging struct {
 type reading struct {
 	features
 	text    uint64
-	sum     float64 // by the first model of the panel
+	sums    []float64 // by the models of the panel
+	guess   float64   // the greater of the two opinions' points
 	channel *filter.Channel
 }
 
@@ -64,9 +66,7 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 	}
 	s := openScanner(m.Learner.key, ch)
 	s.panel = m.Learner.choosePanel(e)
-	sender.Vetting.Subscribe(ch, func(v *sender.Vet) {
-		v.Doubted = s.panel != nil && s.finished && s.read(&v.Sender).sum >= 0 && s.panel[1:].findLeastSum(&s.reading.features) >= 0
-	})
+	sender.Vetting.Subscribe(ch, s.vet)
 	sender.Placed.Subscribe(ch, func(p sender.Placing) { s.placing = &p; s.place() })
 	sender.Found.Subscribe(ch, func(sender.Sender) { s.judge() }) // after Placed, and after the rules that waited for it
 	return s
@@ -101,11 +101,19 @@ func (l *Learner) choosePanel(e *filter.Envelope) (all panel) {
 func (s *scanner) read(from *sender.Sender) *reading {
 	if s.reading == nil {
 		s.reading = &reading{features: s.complete(from, true), text: s.text, channel: s.channel}
-		if s.panel != nil {
-			s.reading.sum = s.panel[0].weights.sum(&s.reading.features)
+		for _, m := range s.panel {
+			s.reading.sums = append(s.reading.sums, m.weights.sum(&s.reading.features))
 		}
 	}
 	return s.reading
+}
+
+// vet doubts a message that all models would give more than a known sender's points.
+func (s *scanner) vet(v *sender.Vet) {
+	v.Doubted = s.panel != nil && s.finished
+	for i, m := range s.panel {
+		v.Doubted = v.Doubted && s.read(&v.Sender).sums[i] > m.start+knownPoints
+	}
 }
 
 // place reads the message, if its content and its sender are known. That is before the rules that wait for the sender,
@@ -113,7 +121,6 @@ func (s *scanner) read(from *sender.Sender) *reading {
 func (s *scanner) place() {
 	if s.finished && s.placing != nil {
 		readings.Publish(s.channel, s.read(&s.placing.Sender))
-		s.plain = s.panel != nil && s.isPlain()
 	}
 }
 
@@ -123,43 +130,35 @@ func (s *scanner) judge() {
 	if s.take != nil {
 		s.take(s)
 	}
-	if !s.finished || s.placing == nil || s.panel == nil {
+	if !s.finished || s.placing == nil {
 		return
 	}
-	s.addFindings(s.channel)
-	by, sum := s.panel[0], s.reading.sum
-	f := policy.Finding{Rule: ruleScore, Score: s.countPoints(by, sum), Mild: true}
-	for i := 1; i < len(s.panel) && f.Score > goodPoints; i++ {
-		other := s.panel[i].weights.sum(&s.reading.features)
-		if points := s.countPoints(s.panel[i], other); points < f.Score {
-			by, sum, f.Score = s.panel[i], other, points
+	f, by := policy.Finding{Rule: ruleScore, Mild: true}, 0
+	for i, m := range s.panel {
+		if points := s.countPoints(m, s.reading.sums[i]); i == 0 || points < f.Score {
+			f.Score, by = points, i
 		}
 	}
-	if f.Score == 0 {
+	if s.reading.guess = max(f.Score, s.second.Points); f.Score == 0 {
 		return
 	}
 	if f.Score < 0 {
 		f.Rule = ruleGood
 	}
-	f.Detail = fmt.Sprintf("sum %.1f; good mail has %.1f, spam begins at %.1f", sum, by.median, by.edge)
+	f.Detail = fmt.Sprintf("sum %.1f; good mail has %.1f, spam begins at %.1f", s.reading.sums[by], s.panel[by].median, s.panel[by].start)
 	s.channel.Publish(f)
 }
 
-// countPoints returns one model's points for the message, by its sender's standing.
+// countPoints returns one model's points for the message, by its sender's standing. A stranger gains nothing by a low
+// sum, which every new kind of spam has.
 func (s *scanner) countPoints(m *model, sum float64) float64 {
-	f, known := &s.reading.features, s.placing.Standing == sender.Familiar
-	points := m.countPoints(f, sum, s.plain)
-	switch {
-	case points <= 0:
-		return points
-	case (known || s.placing.Doubted) && sum < m.edge:
-		return 0
-	case known:
-		return min(m.temper(points, f, sum, &s.circumstances), knownPoints) // being known must not cost points
-	case s.placing.Doubted:
-		return min(m.temper(points, f, sum, &s.circumstances), doubtedPoints)
+	switch known := s.placing.Standing == sender.Familiar; {
+	case known && sum <= m.median:
+		return goodPoints
+	case known && s.placing.Introduced:
+		return min(m.countPoints(sum, s.second), knownPoints)
 	}
-	return m.temper(points, f, sum, &s.circumstances)
+	return m.countPoints(sum, s.second)
 }
 
 // ObserveOutcome makes an example of a message that was judged, with the label that follows.
@@ -174,12 +173,12 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	k := m.Learner.key
 	x := example{features: r.features}
 	x.Message, x.Text, x.Sender = k.hash(ofMessage, e.ID), r.text, k.hashSender(&placing.Sender, m.Sites)
-	x.Arrived, x.Known = time.Now().UnixNano(), placing.Standing == sender.Familiar
+	points := sumRules(r.channel)
+	doubtful := !placing.Introduced && (placing.Doubted || points+r.guess >= sender.DoubtfulScore)
+	x.Arrived, x.Known = time.Now().UnixNano(), placing.Standing == sender.Familiar && !doubtful
 	x.Tenant = k.hashTenant(e)
 	x.ID = x.makeID()
-	var others circumstances
-	others.addFindings(r.channel)
-	suspect := others.points >= tagScore
+	suspect := points >= tagScore
 	_, disliked := sender.Disliked.LastOfOutcome(o) // one tenant's reports must not count twice, and beyond their share
 	switch {
 	case sender.IsSwayed(&o), sender.IsReleased(&o):
@@ -190,7 +189,7 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 		x.label = label{Source: byScore, Spam: true}
 	}
 	x.Labelled = x.Arrived
-	m.Learner.waiting.add(x, !suspect && o.Verdict == "delivered")
+	m.Learner.waiting.add(x, !suspect && !doubtful && o.Verdict == "delivered")
 }
 
 // hashTenant returns the hash of the one tenant of a message's recipients, or 0 if there are none.
@@ -256,7 +255,8 @@ type Sampler struct {
 	Traced        bool
 	Proven, Other string
 
-	Sample *Sample // the result; nil: the message could not be read
+	Sample   *Sample          // the result; nil: the message could not be read
+	Unhashed *background.Mail // gets what a background needs of it; may be nil
 }
 
 func (*Sampler) Name() string { return moduleName }
@@ -266,12 +266,11 @@ func (m *Sampler) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel
 	var from sender.Sender
 	sender.Found.Subscribe(ch, func(found sender.Sender) { from = found })
 	s := openScanner(k, ch)
+	s.unhashed = m.Unhashed
 	s.take = func(s *scanner) {
 		from.Name, from.Other = m.Proven, m.Other
 		m.Sample = &Sample{features: s.complete(&from, m.Traced), text: s.text, atOnce: s.atOnce, sender: k.hashSender(&from, m.Sites)}
-		s.addFindings(ch)
-		s.plain = s.isPlain()
-		m.Sample.circumstances = s.circumstances
+		m.Sample.circumstances = circumstances{sumRules(ch), s.second}
 		if !m.Traced {
 			m.Sample.claimed = k.hash(ofSender, sender.NameOf(from.Author, m.Sites))
 		}

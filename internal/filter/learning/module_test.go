@@ -33,6 +33,7 @@ func TestFindings(t *testing.T) {
 	if points := p.send(mail{domain: "new.test", text: spamText(100)}); points != 5 {
 		t.Errorf("a stranger's spam: %v", points)
 	}
+	p.known().File(t.Context(), "y.test", []string{"firm1.test"})
 	if points := p.send(mail{domain: "firm1.test", text: spamText(101)}); points != 2 {
 		t.Errorf("the same of a known sender: %v", points)
 	}
@@ -41,7 +42,11 @@ func TestFindings(t *testing.T) {
 	}
 	count := map[float64]int{}
 	for i := range 20 {
-		count[p.send(mail{domain: fmt.Sprintf("firm%d.test", 20+i), text: goodText(100 + i)})]++
+		m := mail{domain: fmt.Sprintf("firm%d.test", 20+i), text: goodText(100 + i)}
+		if points := p.send(m); points != 0 {
+			t.Errorf("a stranger's good mail: %v", points)
+		}
+		count[p.send(m)]++
 	}
 	if count[-2] == 0 || count[-2]+count[0] != 20 {
 		t.Errorf("points of good mail: %v", count)
@@ -56,7 +61,7 @@ func TestFindings(t *testing.T) {
 func TestSpammerStaysStranger(t *testing.T) {
 	p := newNetwork().add(t)
 	teach(p)
-	for i, want := range []float64{5, 4, 4} {
+	for i, want := range []float64{5, 5, 5} {
 		if points := p.send(mail{domain: "steady.test", text: spamText(100 + i)}); points != want {
 			t.Errorf("message %d: %v points", i, points)
 		}
@@ -64,9 +69,10 @@ func TestSpammerStaysStranger(t *testing.T) {
 	p.send(mail{domain: "steady.test", text: spamText(104), points: 3}) // tagged, but not without the model
 	p.want(40, 40)
 	p.send(mail{domain: "steady.test", text: goodText(100)})
-	if points := p.send(mail{domain: "steady.test", text: spamText(105)}); points != 2 {
+	if points := p.send(mail{domain: "steady.test", text: spamText(105)}); points != 5 {
 		t.Errorf("after a message that has passed: %v points", points)
 	}
+	p.want(41, 40)
 	released.VouchForSender(p.known().Memory, "y.test", "wanted.test")
 	if points := p.send(mail{domain: "wanted.test", text: spamText(106)}); points != 2 {
 		t.Errorf("on a person's word: %v points", points)
@@ -84,18 +90,21 @@ func TestLabelsOfOutcomes(t *testing.T) {
 		mails      []mail
 		good, spam int
 	}{
-		"a stranger":                    {[]mail{{text: "a"}}, 0, 0},
-		"he writes again":               {[]mail{{text: "a"}, {text: "b"}}, 2, 0},
-		"nothing proves him":            {[]mail{{text: "a", forged: true}, {text: "b", forged: true}}, 0, 0},
-		"a forgery in his name":         {[]mail{{text: "a"}, {text: "b"}, {text: "c", forged: true, points: 7}}, 2, 1},
-		"tagged":                        {[]mail{{points: 6}}, 0, 1},
-		"held at each attempt":          {[]mail{{points: 11, change: verdict("held")}, {points: 11, change: verdict("held")}}, 0, 1},
-		"held, then released":           {[]mail{{points: 11, change: verdict("held")}, {points: 11, change: release}}, 0, 1},
-		"released, and he writes again": {[]mail{{text: "a", change: release}, {text: "b"}, {text: "c"}}, 2, 0},
-		"deferred":                      {[]mail{{points: 7, change: verdict("deferred")}}, 0, 0},
-		"by a tenant's strict settings": {[]mail{{points: 2, change: strict}}, 0, 0},
-		"on an allow list":              {[]mail{{points: 7, change: allowed}}, 0, 0},
-		"a known sender is tagged":      {[]mail{{text: "a"}, {text: "b"}, {text: "c", points: 7}}, 2, 0},
+		"a stranger":                      {[]mail{{text: "a"}}, 0, 0},
+		"he writes again":                 {[]mail{{text: "a"}, {text: "b"}}, 2, 0},
+		"nothing proves him":              {[]mail{{text: "a", forged: true}, {text: "b", forged: true}}, 0, 0},
+		"a forgery in his name":           {[]mail{{text: "a"}, {text: "b"}, {text: "c", forged: true, points: 7}}, 2, 1},
+		"tagged":                          {[]mail{{points: 6}}, 0, 1},
+		"held at each attempt":            {[]mail{{points: 11, change: verdict("held")}, {points: 11, change: verdict("held")}}, 0, 1},
+		"held, then released":             {[]mail{{points: 11, change: verdict("held")}, {points: 11, change: release}}, 0, 1},
+		"released, and he writes again":   {[]mail{{text: "a", change: release}, {text: "b"}, {text: "c"}}, 2, 0},
+		"deferred":                        {[]mail{{points: 7, change: verdict("deferred")}}, 0, 0},
+		"by a tenant's strict settings":   {[]mail{{points: 2, change: strict}}, 0, 0},
+		"on an allow list":                {[]mail{{points: 7, change: allowed}}, 0, 0},
+		"a known sender is tagged":        {[]mail{{text: "a"}, {text: "b"}, {text: "c"}, {text: "d"}, {text: "e", points: 7}}, 4, 0},
+		"two harmless letters, then spam": {[]mail{{text: "a"}, {text: "b"}, {text: "c", points: 7}}, 0, 1},
+		"the same, then doubtful mail":    {[]mail{{text: "a"}, {text: "b"}, {text: "c", points: 4}}, 2, 0},
+		"doubtful mail comes first":       {[]mail{{text: "a", points: 4}, {text: "b"}, {text: "c"}}, 2, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newNetwork().add(t)

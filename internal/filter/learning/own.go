@@ -11,28 +11,28 @@ import (
 // it, the tenant gets a model of its own, in which all of them count, and no other tenant's word.
 
 const (
-	// modelOctets is the size of a model's weights: 640 KiB.
-	modelOctets = 640 << 10
+	// modelOctets is the size of a model's weights: 512 KiB.
+	modelOctets = 512 << 10
 	// memoryOfOwnModel is the part of Settings.Memory that allows one such model: 8 MiB. With their successors during a
-	// fit they take a sixth of the memory.
+	// fit they take an eighth of the memory.
 	memoryOfOwnModel = 8 << 20
 )
 
 // fitAll returns the shared model of a set with its panels and at most so many models of tenants, or nil if ctx ends
 // first.
-func fitAll(ctx context.Context, all []*example, most int) *model {
+func fitAll(ctx context.Context, bg backgroundFunc, all []*example, most int) *model {
 	sortNewestFirst(all)
 	room, several := newShelving(math.MaxInt64), hasSeveralTenants(all)
 	room.takeShared(all, several)
 	shared := slices.DeleteFunc(slices.Clone(all), func(x *example) bool { return !room.taken[x] })
-	m := fitSet(ctx, shared)
+	m := fitSet(ctx, bg, shared)
 	if m == nil {
 		return nil
 	}
 	good, spam := chooseLessons(slices.DeleteFunc(shared, func(x *example) bool { return x.dissents(m.leftOut) }))
 	sharedLessons := slices.Concat(good, spam)
-	if m.fitPanels(ctx, sharedLessons); several && ctx.Err() == nil {
-		m.fitOwn(ctx, m.listPupils(all, sharedLessons), sharedLessons, most)
+	if m.fitPanels(ctx, bg, sharedLessons); several && ctx.Err() == nil {
+		m.fitOwn(ctx, bg, m.listPupils(all, sharedLessons), sharedLessons, most)
 	}
 	if ctx.Err() != nil {
 		return nil
@@ -41,19 +41,19 @@ func fitAll(ctx context.Context, all []*example, most int) *model {
 }
 
 // fitOwn gives at most so many pupils their own model.
-func (m *model) fitOwn(ctx context.Context, pupils []pupil, sharedLessons []*example, most int) {
+func (m *model) fitOwn(ctx context.Context, bg backgroundFunc, pupils []pupil, sharedLessons []*example, most int) {
 	m.limited = map[uint64]bool{}
 	for i, p := range pupils {
 		if m.limited[p.tenant] = p.unshared.sum() > 0 || m.panels[p.tenant] == nil; i >= most {
 			continue
 		}
-		own := fitLessons(ctx, p.lessons)
+		own := fitLessons(ctx, bg, p.lessons)
 		// Few examples do better with the others' passing mail. A dissenter has shown that this does not fit its own.
 		if own != nil && !own.tagsAlone() && !slices.Contains(m.leftOut, p.tenant) {
 			others := slices.DeleteFunc(slices.Clone(sharedLessons), func(x *example) bool {
 				return x.Tenant == p.tenant || x.Tenant == 0 || x.isForeign(p.tenant)
 			})
-			if joint := fitLessons(ctx, slices.Concat(p.lessons, others)); joint != nil && joint.counts() {
+			if joint := fitLessons(ctx, bg, slices.Concat(p.lessons, others)); joint != nil && joint.counts() {
 				own = joint
 			}
 		}
@@ -111,12 +111,12 @@ func (m *model) listPupils(all, sharedLessons []*example) (pupils []pupil) {
 	return pupils
 }
 
-func fitLessons(ctx context.Context, lessons []*example) *model {
+func fitLessons(ctx context.Context, bg backgroundFunc, lessons []*example) *model {
 	var byLabel [2][]*example
 	for _, x := range lessons {
 		byLabel[btoi(x.Spam)] = append(byLabel[btoi(x.Spam)], x)
 	}
-	return fit(ctx, byLabel[0], byLabel[1])
+	return fit(ctx, bg, byLabel[0], byLabel[1])
 }
 
 // choose returns the model that stands for a tenant's panel in a Summary, or m for an operator and a dissenter.

@@ -20,7 +20,7 @@ func makeFiled(tenant, n int, wrong bool) []*example {
 func TestAllThatATenantHasTaughtCountsForIt(t *testing.T) {
 	const school = 2
 	taught := makeFiled(school, 600, false)
-	alone := fitAll(t.Context(), slices.Clone(taught), 8)
+	alone := fitAll(t.Context(), noBackground, slices.Clone(taught), 8)
 	for name, neighbours := range map[string][]*example{
 		"one message":       makeExamples(0, 1, knownMail, nil),
 		"much newer mail":   slices.Concat(makeExamples(100_000, 5000, knownMail, nil), makeExamples(200_000, 5000, tagged, nil)),
@@ -29,7 +29,7 @@ func TestAllThatATenantHasTaughtCountsForIt(t *testing.T) {
 		s := set{entries: map[uint64]entry{}, room: 3000 * taught[0].countOctets()}
 		s.merge(taught)
 		s.merge(neighbours)
-		m := fitAll(t.Context(), s.list(), 8)
+		m := fitAll(t.Context(), noBackground, s.list(), 8)
 		if own := m.choose(school); !own.tagsAlone() || own.good != 600 || own.spam != 600 || !reflect.DeepEqual(own.weights, alone.weights) {
 			t.Errorf("%s: its model has %d and %d examples, or other weights", name, own.good, own.spam)
 		}

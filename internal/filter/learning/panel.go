@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"math"
 	"slices"
 )
 
@@ -33,15 +32,6 @@ func (p panel) findWeakest() *model {
 	})
 }
 
-// findLeastSum returns the least of the sums that the models give.
-func (p panel) findLeastSum(f *features) float64 {
-	least := math.Inf(1)
-	for _, m := range p {
-		least = min(least, m.weights.sum(f))
-	}
-	return least
-}
-
 // choosePanel returns the panel for a tenant's mail. m is the shared model.
 func (m *model) choosePanel(tenant uint64) panel {
 	if p, has := m.panels[tenant]; has {
@@ -54,12 +44,12 @@ func (m *model) choosePanel(tenant uint64) panel {
 func (x *example) isForeign(tenant uint64) bool { return x.Source == byUser && x.Tenant != tenant }
 
 // fitPanels gives the shared model, which has these lessons, its panels. They are incomplete if ctx ends first.
-func (m *model) fitPanels(ctx context.Context, lessons []*example) {
+func (m *model) fitPanels(ctx context.Context, bg backgroundFunc, lessons []*example) {
 	teachers := listTeachers(lessons)
 	lacking := assignPartial(teachers)
 	m.panels = map[uint64]panel{}
 	for i := range min(len(teachers), mostPartial) {
-		m.partial = append(m.partial, fitLessons(ctx, slices.DeleteFunc(slices.Clone(lessons), func(x *example) bool {
+		m.partial = append(m.partial, fitLessons(ctx, bg, slices.DeleteFunc(slices.Clone(lessons), func(x *example) bool {
 			return x.Source == byUser && slices.Contains(lacking[x.Tenant], i)
 		})))
 	}

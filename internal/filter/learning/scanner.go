@@ -68,8 +68,7 @@ func openScanner(k *key, ch *filter.Channel) *scanner {
 	s.key, s.channel = k, ch
 	s.excerpt = learned.Reader{Take: s.takeExcerpt}.Open(nil, nil, ch).(filter.FieldScanner)
 	filter.Links.Subscribe(ch, s.addLink)
-	SecondOpinion.Subscribe(ch, func(second Second) { s.second, s.asked = second, true })
-	sender.Described.Subscribe(ch, func(d sender.Description) { s.home = d.Home && !d.Throwaway })
+	SecondOpinion.Subscribe(ch, func(second Second) { s.second = second })
 	markup.Collect(ch, &s.pages)
 	return s
 }
@@ -77,6 +76,9 @@ func openScanner(k *key, ch *filter.Channel) *scanner {
 func (s *scanner) takeExcerpt(text []byte) {
 	if s.text = s.key.hashText(text); s.take != nil {
 		s.atOnce = s.key.hashTextAtOnce(text)
+	}
+	if s.unhashed != nil {
+		s.unhashed.Text = string(text)
 	}
 	s.addText(text)
 }

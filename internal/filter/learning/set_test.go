@@ -94,12 +94,12 @@ func TestModelTestsItself(t *testing.T) {
 			slices.Concat(makeExamples(0, 270, knownMail, nil), makeExamples(300, 30, tagged, func(_ int, x *example) { x.Spam = false })),
 			makeExamples(1000, 300, tagged, nil), "may take 16"},
 	} {
-		m := fit(t.Context(), c.good, c.spam)
+		m := fit(t.Context(), noBackground, c.good, c.spam)
 		if m.counts() != (c.lack == "") || !strings.Contains(m.describeLack(), c.lack) {
 			t.Errorf("%s: counts: %t; %s", name, m.counts(), m.describeLack())
 		}
 		slices.Reverse(c.good)
-		if !reflect.DeepEqual(m, fit(t.Context(), c.good, c.spam)) {
+		if !reflect.DeepEqual(m, fit(t.Context(), noBackground, c.good, c.spam)) {
 			t.Errorf("%s: the order of examples matters", name)
 		}
 	}
@@ -141,13 +141,18 @@ func FuzzExamples(f *testing.F) {
 	f.Fuzz(checkParse)
 }
 
-// BenchmarkFit fits a model to the largest set.
+// BenchmarkFit fits a model to the smallest set and to the largest.
 func BenchmarkFit(b *testing.B) {
 	var good, spam []*example
 	for i := range mostOfLabel {
 		good, spam = append(good, makeExample(i, 2000, false, knownMail)), append(spam, makeExample(mostOfLabel+i, 2000, true, tagged))
 	}
-	for b.Loop() {
-		fit(b.Context(), good, spam)
+	bg := publicKey.hashBackground()
+	for name, n := range map[string]int{"smallest": leastExamples, "largest": mostOfLabel} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				fit(b.Context(), func() backgroundMail { return bg }, good[:n], spam[:n])
+			}
+		})
 	}
 }

@@ -100,14 +100,14 @@ type Trial struct {
 const mostNames = 100
 
 // try returns the trial of the Lesson's examples among the tests of a model.
-func (n *Lesson) try(ctx context.Context, m *model, tests []test) *Trial {
-	t, unseen := new(Trial), m.refitWords(ctx, tests)
+func (n *Lesson) try(m *model, tests []test) *Trial {
+	t := new(Trial)
 	for _, one := range tests {
 		note, is := n.notes[one.ID]
 		if !is {
 			continue
 		}
-		stopped := unseen[one.Sender%folds].wouldStop(&one.features, one.sum, &note.circumstances)
+		stopped := m.wouldStop(one.sum, note.circumstances)
 		if one.Spam {
 			t.Spam, t.SpamStopped = t.Spam+1, t.SpamStopped+btoi(stopped)
 		} else if t.Good++; stopped {
@@ -117,20 +117,6 @@ func (n *Lesson) try(ctx context.Context, m *model, tests []test) *Trial {
 	slices.Sort(t.Stopped)
 	t.GoodStopped, t.Stopped = len(t.Stopped), t.Stopped[:min(len(t.Stopped), mostNames)]
 	return t
-}
-
-// refitWords returns, for each fold, a copy of m that has not seen the words of its senders.
-func (m *model) refitWords(ctx context.Context, tests []test) (unseen [folds]model) {
-	all, scratch := make([]*example, len(tests)), new(weights)
-	for i, t := range tests {
-		all[i] = t.example
-	}
-	sortByID(all)
-	for fold := range uint64(folds) {
-		unseen[fold] = *m
-		unseen[fold].words = fitWords(ctx, leaveOutFold(all, fold), scratch)
-	}
-	return unseen
 }
 
 // tryEveryday adds to a trial how everyday mail would fare.
@@ -145,7 +131,7 @@ func (n *Lesson) tryEveryday(ctx context.Context, m *model, t *Trial) {
 			continue
 		}
 		t.Everyday++
-		if f := &s.Sample.features; m.wouldStop(f, m.weights.sum(f), &s.Sample.circumstances) {
+		if m.wouldStop(m.weights.sum(&s.Sample.features), s.Sample.circumstances) {
 			t.EverydayStopped++
 			t.EverydayKinds = slices.Compact(append(t.EverydayKinds, one.Kind))
 		}

@@ -1,6 +1,6 @@
 package learning
 
-import "context"
+import "math"
 
 // TextWeights is the number of weights for text.
 const TextWeights = half
@@ -24,14 +24,29 @@ type Text struct {
 	Spam   bool
 }
 
-// FitText returns the weights that the Learner's trainer finds for texts in this order.
+const (
+	// mostEmphasis limits how much more a text of the rarer label moves the weights: 4 times.
+	// Beyond it the other label's texts move them less, as larger steps overshoot.
+	mostEmphasis = 4
+	// leastSteps is about the least number of steps at each rate: 300. Few texts are repeated.
+	leastSteps = 300
+)
+
+// FitText does logistic regression on texts in this order, in which both labels weigh the same. So a text's sum is the
+// logarithm of the odds that it is spam.
 func FitText(texts []Text) *[TextWeights]float32 {
-	all := make([]*example, len(texts))
-	for i, t := range texts {
-		all[i] = &example{features: features{list: t.Pieces, sizes: [groups]uint16{textGroup: uint16(len(t.Pieces))}}}
-		all[i].Spam = t.Spam
+	var count [2]float64
+	for _, t := range texts {
+		count[btoi(t.Spam)]++
 	}
-	w := new(weights)
-	w.train(context.Background(), all, allFeatures)
+	w, each := new(weights), min(float64(len(texts))/2, mostEmphasis*min(count[0], count[1])) // weight of each label
+	for _, rate := range [...]float64{2, 1, 0.5} {
+		for i := range len(texts) * max(1, leastSteps/max(len(texts), leastExamples)) {
+			t := texts[i%len(texts)]
+			f, y := features{list: t.Pieces, sizes: [groups]uint16{textGroup: uint16(len(t.Pieces))}}, btoi(t.Spam)
+			wrong := float64(y) - 1/(1+math.Exp(-w.sum(&f)))
+			w.move(&f, rate*wrong*each/count[y])
+		}
+	}
 	return &w[0]
 }

@@ -64,7 +64,7 @@ func (x *Message) IsFromStranger(p *policy.Snapshot, from sender.Placing, identi
 		from.Standing = x.module.Known.Standing(x.envelope.Recipients[0].Tenant(), from.Name)
 	}
 	switch {
-	case from.Standing == sender.Familiar, !from.Outside && filter.Within(x.module.Exempt, from.Client):
+	case from.Standing == sender.Familiar, from.Doubted, !from.Outside && filter.Within(x.module.Exempt, from.Client):
 		return false
 	case from.Name == "":
 		return true

@@ -149,7 +149,4 @@ func (k *Known) setConfirmed(ctx context.Context, subjects [][]byte, value byte)
 	return 0, errUnconfirmed
 }
 
-// Pass records that a message of a sender has passed Vetting.
-func (k *Known) Pass(name string) { k.keep(name, "passed", seen) }
-
 func filedBy(tenant string) string { return "filed\x00" + strings.ToLower(tenant) }

@@ -87,7 +87,7 @@ func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 		var room [1]string // a transaction has one tenant, unless its domains have none
 		placing, newTo := sc.place(found, room[:0])
 		warn(found, newTo, e, ch)
-		Placed.Publish(ch, m.vet(placing, ch))
+		Placed.Publish(ch, vet(placing, ch))
 	})
 	return sc
 }

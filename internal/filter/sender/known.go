@@ -76,7 +76,8 @@ const ofTenant, ofOperator, first, stop, pardon, filed, filedForAll, firstHere, 
 type status struct {
 	standing   Standing
 	unreported Standing // what that would be without the records of reports
-	vouched    bool     // people have made him known
+	vouched    bool     // people have called his mail good
+	introduced bool     // as in Placing
 	stopped    bool
 	// isNew holds until After has passed since his first clean message to the tenant, or somebody of it has written to
 	// him, vouched for him or filed his mail. While Redis does not answer, nobody is new.
@@ -112,7 +113,7 @@ func (k *Known) lookUp(tenant string, s Sender, w *witness) status {
 	own := k.readStatus(tenant, s.Name, values[:n], ages[:n])
 	switch {
 	case s.Role == Bounce: // or it would have the advantages of a known sender, and nothing could end them
-		own.vouched, own.unreported = false, Stranger
+		own.vouched, own.introduced, own.unreported = false, false, Stranger
 		if own.standing == Familiar {
 			own.standing = Stranger
 		}
@@ -135,7 +136,7 @@ func (s status) inherit(author status) status {
 	if s.standing == Stranger && !s.stopped || author.standing == Reported && !s.vouched {
 		s.standing, s.vouched = author.standing, author.vouched
 	}
-	s.isNew = s.isNew && author.isNew
+	s.isNew, s.introduced = s.isNew && author.isNew, s.introduced || author.introduced
 	return s
 }
 
@@ -160,6 +161,7 @@ func (k *Known) readStatus(tenant, name string, values []byte, ages []time.Durat
 		values[filed] == seen || k.Relays && values[written] == seen
 	s.standing, s.isNew = k.standingBy(values, ages), !acquainted && ages[firstHere] >= 0
 	s.vouched = s.standing == Familiar && (values[ofTenant] == vouched || values[ofOperator] == vouched)
+	s.introduced = s.vouched || k.isCorrespondent(values)
 	return s
 }
 
@@ -196,10 +198,15 @@ func (k *Known) standingBy(values []byte, ages []time.Duration) Standing {
 	case opinion == vouched:
 		return Familiar
 	case values[stop] == stopped:
-	case values[first] == seen && ages[first] >= k.After, k.Relays && values[written] == seen, values[filed] == seen, values[filedForAll] == seen:
+	case values[first] == seen && ages[first] >= k.After, k.isCorrespondent(values):
 		return Familiar
 	}
 	return Stranger
+}
+
+// isCorrespondent reports whether people have written to a sender, or have his mail in their folders.
+func (k *Known) isCorrespondent(values []byte) bool {
+	return k.Relays && values[written] == seen || values[filed] == seen || values[filedForAll] == seen
 }
 
 // Seen records that mail of a sender was delivered unmarked.

@@ -17,8 +17,10 @@ type Placing struct {
 	// Unreported is the standing that he would have without reports. If he is Demoted, a module sets
 	// policy.Finding.Leeway to the points that this costs him.
 	Unreported Standing
+	// Introduced reports that people have written to him, filed his mail or called it good. If not, only time can have
+	// made him known.
+	Introduced bool
 
-	vouched bool     // as in status
 	witness *witness // nil: the message claims no customer, or need not
 }
 
@@ -96,7 +98,7 @@ func (m Module) place(s Sender, c claim, e *filter.Envelope, newTo tenants) (Pla
 		if asked != nil {
 			found.standing, found.unreported = agree(found.standing, p.Standing), agree(found.unreported, p.Unreported)
 		}
-		p.Standing, p.Unreported, p.vouched, asked = found.standing, found.unreported, p.vouched || found.vouched, append(asked, tenant)
+		p.Standing, p.Unreported, p.Introduced, asked = found.standing, found.unreported, p.Introduced || found.introduced, append(asked, tenant)
 	}
 	return p, newTo
 }
@@ -123,7 +125,7 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	account := s.Account()
 	clean, bad := Judge(&o)
 	// A tag by the tenant's own settings does not count: a rule that tags new senders would keep them new.
-	if s.Outside && o.Verdict == "delivered" && !bad && !isMarkedLocally(&o) && !IsSwayed(&o) && ownScore(&o) < doubtful {
+	if s.Outside && o.Verdict == "delivered" && !bad && !isMarkedLocally(&o) && !IsSwayed(&o) && ownScore(&o) < DoubtfulScore {
 		m.meet(cmp.Or(account, s.Name), e)
 	}
 	switch {
@@ -154,8 +156,8 @@ func (m Module) meet(name string, e *filter.Envelope) {
 	}
 }
 
-// doubtful is the score at which a delivered message no longer counts as clean: 4.
-const doubtful = 4
+// DoubtfulScore is the score at which a delivered message no longer counts as clean: 4.
+const DoubtfulScore = 4
 
 // Judge reports whether a message was clean, or bad. It can be neither, for instance if somebody's
 // settings decided. The effect of the sender's reputation is ignored, or nobody could recover from
@@ -198,13 +200,13 @@ func isStopped(o *filter.Outcome) bool {
 func judgeOutcome(o *filter.Outcome) (clean, bad bool) {
 	switch {
 	case IsSwayed(o): // its score is that without the model
-		return o.Verdict == "delivered" && ownScore(o) < doubtful, false
+		return o.Verdict == "delivered" && ownScore(o) < DoubtfulScore, false
 	case bySettings(o):
 		return false, false
 	case isStopped(o):
 		return false, true
 	}
-	return o.Verdict == "delivered" && o.Shadow == policy.Deliver && ownScore(o) < doubtful, false
+	return o.Verdict == "delivered" && o.Shadow == policy.Deliver && ownScore(o) < DoubtfulScore, false
 }
 
 // bySettings reports whether an outcome says nothing about the message: a local or learned finding, a list, an operator's rule,

@@ -1,39 +1,24 @@
 package sender
 
-import (
-	"slices"
+import "sluice/filter"
 
-	"sluice/filter"
-)
-
-// A Vet asks whether a message looks like spam, before it makes its sender known.
+// A Vet asks whether a message looks like spam, before it gets a known sender's advantages.
 type Vet struct {
 	Sender
 	Doubted bool // set by who thinks so
 }
 
-// Vetting has an event before that of Placed, if the sender would be known. Time alone makes no sender
-// known whose every message is doubted: spam is often sent again, and seldom reported.
+// Vetting has an event before that of Placed, if only time has made the sender known. A doubted message is a stranger's,
+// whatever came before it: anybody can send harmless letters and wait.
 var Vetting = filter.NewTopic[*Vet]()
 
-// vet returns a placing after Vetting has had its say. One message that passes is enough for 36 days.
-func (m Module) vet(p Placing, ch *filter.Channel) Placing {
-	if p.Standing != Familiar && p.Unreported != Familiar || !Vetting.Wanted(ch) {
+// vet returns a placing after Vetting has had its say.
+func vet(p Placing, ch *filter.Channel) Placing {
+	if p.Standing != Familiar && p.Unreported != Familiar || p.Introduced || !Vetting.Wanted(ch) {
 		return p
 	}
 	v := &Vet{Sender: p.Sender}
-	if Vetting.Publish(ch, v); !v.Doubted {
-		m.Known.Pass(p.Account())
-		return p
-	}
-	if p.vouched {
-		return p
-	}
-	subjects := [][]byte{subjectOf("passed", p.Account())}
-	if p.Role == PassedOn {
-		subjects = append(subjects, subjectOf("passed", p.Name))
-	}
-	if values, _ := m.Known.Memory.Labels(subjects...); !slices.Contains(values, seen) {
+	if Vetting.Publish(ch, v); v.Doubted {
 		if p.Unreported = Stranger; p.Standing == Familiar {
 			p.Standing, p.Doubted = Stranger, true
 		}

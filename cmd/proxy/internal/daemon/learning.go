@@ -180,7 +180,7 @@ func describeLearning(l site.Config, learner *learning.Learner) console.Layer {
 		layer.State += " It has proven itself on them, and tags a stranger's mail alone where it is sure."
 		return layer
 	case s.Counts:
-		layer.State += " It does not tag mail alone: that takes 200 good examples, and spam that stands clear of them."
+		layer.State += " It does not tag mail alone: that takes 100 good examples, and spam that stands clear of them."
 		return layer
 	}
 	layer.State = "The learned score does not count yet. " + s.Lack

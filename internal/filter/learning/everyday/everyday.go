@@ -53,17 +53,23 @@ var kinds = []struct{ file, words string }{
 
 // List returns all messages, as if they were written at the given time.
 func List(now time.Time) (all []Message) {
+	for _, kind := range kinds {
+		text, _ := files.ReadFile(kind.file + ".txt") // a test counts the messages
+		all = append(all, Parse(kind.words, string(text), now)...)
+	}
+	return all
+}
+
+// Parse returns the messages in a text that has the form of this package's files.
+func Parse(kind, text string, now time.Time) (all []Message) {
 	encode := func(file string) string { return base64.StdEncoding.EncodeToString([]byte(file)) }
 	fill := strings.NewReplacer("\n", "\r\n", "{{date}}", now.Format(time.RFC1123Z),
 		"{{pdf}}", encode("%PDF-1.4\n1 0 obj\n<<>>\nendobj\ntrailer<</Size 2>>\n%%EOF\n"), "{{png}}", encode("\x89PNG\r\n\x1a\n\x00\x00\x00\x00IEND\xaeB`\x82"),
 		"{{jpeg}}", encode("\xff\xd8\xff\xe0\x00\x10JFIF\x00\x01\x01\x00\x00\x01\x00\x01\x00\x00\xff\xd9"), "{{wav}}", encode("RIFF\x04\x00\x00\x00WAVE"))
 	heading := regexp.MustCompile(`(?m)^-- (\S+) sender=(\S*) proof=(\w+) --\n`)
-	for _, kind := range kinds {
-		text, _ := files.ReadFile(kind.file + ".txt") // a test counts the messages
-		contents := heading.Split(string(text), -1)[1:]
-		for i, h := range heading.FindAllStringSubmatch(string(text), -1) {
-			all = append(all, Message{Kind: kind.words, Name: h[1], Sender: h[2], Proof: Proof(h[3]), Content: fill.Replace(contents[i])})
-		}
+	contents := heading.Split(text, -1)[1:]
+	for i, h := range heading.FindAllStringSubmatch(text, -1) {
+		all = append(all, Message{Kind: kind, Name: h[1], Sender: h[2], Proof: Proof(h[3]), Content: fill.Replace(contents[i])})
 	}
 	return all
 }
