@@ -44,7 +44,7 @@ type stocked struct {
 	serving sync.Mutex                      // guards the rest
 	reply   func(subject string) wire.Reply // nil: all is taken
 	got     []string                        // subjects
-	content string // of the messages that put stores, after their first field; "": the text of the card
+	content string                          // of the messages that put stores, after their first field; "": the text of the card
 }
 
 func newStocked(t *testing.T) *stocked {

@@ -10,7 +10,7 @@ import (
 type act byte
 
 const (
-	testify  act = iota // evidence, or a release: a vote without a record
+	testify  act = iota // evidence, or an implied report: a vote without a record
 	opine               // a report of spam or of ham
 	review              // staff have seen the message, and report nothing
 	withdraw            // the reporter's own reports of this message end

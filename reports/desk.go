@@ -118,7 +118,7 @@ type Report struct {
 	// ID is the message's id, if a receipt or the pod that judged it confirms that. Otherwise it is empty.
 	ID string
 
-	// Implied means that nobody has reported the message: it was released.
+	// Implied means that nobody has reported the message, so its vote gets no record. The program itself never sets it.
 	Implied bool
 	// Submission is for the program itself. It may be nil.
 	Submission *reported.Submission

@@ -6,7 +6,6 @@
 //	either, by id    the story of a message             Desk.Recall, Desk.Submit
 //	a user by mail   Mailbox, if the message has a      Desk.Submit
 //	                 receipt that names him
-//	a release        Module, when it is delivered       Desk.Take
 //	a trap           Module, when the message ends      Desk.learn
 //	a refusal        Module, if the evidence is strong  Desk.learn
 //

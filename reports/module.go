@@ -159,8 +159,7 @@ func addressOf(p wire.Path) string { return mailaddr.Lower(p.Local() + "@" + p.D
 // message comes again, or was never for anybody here.
 var reportable = []string{"delivered", "diverted", "quarantined", "held", "rejected", "discarded"}
 
-// ObserveOutcome learns from messages to traps, from messages refused on strong evidence, and from
-// messages that people released.
+// ObserveOutcome learns from messages to traps, and from messages refused on strong evidence.
 func (m *Module) ObserveOutcome(session *filter.Session, e *filter.Envelope, o filter.Outcome) {
 	s, ok := sketched.LastOfOutcome(o)
 	if !ok {
@@ -177,7 +176,6 @@ func (m *Module) ObserveOutcome(session *filter.Session, e *filter.Envelope, o f
 	if _, isOpen := m.open.Load(e); !isOpen || s.sketch.ID() == 0 {
 		return
 	}
-	m.released(s, &o, from)
 	found := &evidence{source: byTrap, network: filter.CustomerNet(session.Address()).String(), sketch: s.sketch}
 	found.domain, _ = nameOf(from)
 	switch {
@@ -194,21 +192,6 @@ func (m *Module) ObserveOutcome(session *filter.Session, e *filter.Envelope, o f
 	select {
 	case m.Desk.queue <- found:
 	default: // a flood: the rest is dropped
-	}
-}
-
-// released enters a report of ham for each recipient who released the message.
-func (m *Module) released(s *scanner, o *filter.Outcome, from sender.Sender) {
-	for _, r := range o.Recipients {
-		if !r.Released || r.Verdict != "delivered" {
-			continue
-		}
-		report := Report{ID: s.envelope.ID, Ham: true, Implied: true, Sketch: s.sketch, User: addressOf(r.To), address: from.Writer()}
-		report.Domain, report.relayed = nameOf(from)
-		for i := range s.envelope.Recipients { // all have one tenant
-			report.Tenant = s.envelope.Recipients[i].Tenant()
-		}
-		m.Desk.Take(report)
 	}
 }
 

@@ -169,7 +169,7 @@ func TestForgedNotice(t *testing.T) {
 	}
 }
 
-// TestReleased: releasing a held message counts as a report of ham, once the message is delivered.
+// TestReleased: releasing a held message is no vote.
 func TestReleased(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -177,7 +177,7 @@ func TestReleased(t *testing.T) {
 		released bool
 		want     fingerprint.State
 	}{
-		{"released", "delivered", true, fingerprint.Disputed},
+		{"released", "delivered", true, fingerprint.Score},
 		{"not held", "delivered", false, fingerprint.Score},
 		{"released, and refused for a virus", "rejected", true, fingerprint.Score},
 	} {

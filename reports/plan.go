@@ -143,7 +143,7 @@ func (b *book) planEnd(p *plan, by *ballot, found []fingerprint.ID, known bool) 
 	}
 }
 
-// planTestimony adds the vote of evidence or of a release, if there is a use and room for it.
+// planTestimony adds the vote of evidence or of an implied report, if there is a use and room for it.
 func (b *book) planTestimony(p *plan, by *ballot, known bool) {
 	if p.campaign == 0 {
 		p.result = Empty

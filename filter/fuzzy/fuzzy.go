@@ -101,7 +101,7 @@ func (m *Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.
 		m.Catalogue.Delivered(e.ID, sketch)
 	}
 	from := s.identify(o.Identities)
-	if from.Proven() == "" || o.Tagged || o.Shadow != policy.Deliver || sender.IsSpared(&o) || s.isCopy(from.Proven()) {
+	if from.Proven() == "" || o.Tagged || o.Shadow != policy.Deliver || sender.IsSpared(&o) || sender.IsReleased(&o) || s.isCopy(from.Proven()) {
 		return
 	}
 	if !isNew || s.local {

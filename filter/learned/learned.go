@@ -123,7 +123,7 @@ func isGood(o *filter.Outcome) bool {
 		}
 	}
 	byRule := o.Threshold == 0 && (o.Tagged || o.Shadow != policy.Deliver) // not by the sum of scores
-	return o.Verdict == "delivered" && !byRule && others < doubtful &&
+	return o.Verdict == "delivered" && !byRule && !sender.IsReleased(o) && others < doubtful &&
 		slices.ContainsFunc(o.Identities, func(i filter.Identity) bool { return i.Authenticates })
 }
 

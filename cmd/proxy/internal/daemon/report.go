@@ -28,7 +28,7 @@ import (
 	"sluice/stream/wire"
 )
 
-// reporting takes reports of spam and ham: from the admin address, the console, mail and releases.
+// reporting takes reports of spam and ham: from the admin address, the console and mail.
 type reporting struct {
 	desk      *reports.Desk // nil if campaigns is
 	campaigns *campaigns
