@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"maps"
 	"slices"
 
 	"sluice/filter"
@@ -20,18 +19,17 @@ func (s *scanner) applyReports(from sender.Sender) {
 	if d.config.Records == nil || !d.records.MayTag(m) {
 		return
 	}
-	sharers := map[string]*reported.Record{}
+	var sharers []string
 	for i, to := range s.envelope.Recipients {
 		if r, rule := d.records.FindTag(m, addressOf(to.To)); r != nil {
 			s.channel.PublishAbout(i, Rules.Finding(rule, r.ID))
 		} else {
-			maps.Copy(sharers, d.records.FindSharers(m, addressOf(to.To)))
+			sharers = append(sharers, d.records.FindSharers(m, addressOf(to.To))...)
 		}
 	}
-	for _, mailbox := range slices.Sorted(maps.Keys(sharers))[:min(len(sharers), mostSharers)] {
-		if s.channel.AddField(reported.JunkForField, mailbox) {
-			d.records.AddHit(sharers[mailbox])
-		}
+	sharers = slices.Compact(slices.Sorted(slices.Values(sharers)))
+	for _, mailbox := range sharers[:min(len(sharers), mostSharers)] {
+		s.channel.AddField(reported.JunkForField, mailbox) // it is no hit: she may no longer get that address's mail
 	}
 	// Mail that a report stops must not count against its sender, as no undo could take that back.
 	if slices.ContainsFunc(s.matches, func(m fingerprint.Match) bool {

@@ -7,7 +7,7 @@ import (
 	"sluice/policy"
 )
 
-// A secretFilter removes X-Sluice-Released, and the fields by which relay clients prove themselves, from a header.
+// A secretFilter removes X-Sluice-Released, X-Sluice-Junk-For, and the fields by which relay clients prove themselves.
 // It knows the names of all clients and ignores values: a provider's rule adds its field whichever
 // entry the connection fits, and a value that is wrong here may be right at another installation.
 type secretFilter struct {
@@ -22,7 +22,7 @@ type secretFilter struct {
 const longestName = 998
 
 func newSecretFilter(clients []*policy.RelayClient) (f secretFilter) {
-	f.names = [][]byte{[]byte(releasedField)} // of forwarded mail
+	f.names = [][]byte{[]byte(releasedField), []byte(junkForField)} // of forwarded mail
 	for _, c := range clients {
 		if c.FieldName != "" && !f.isSecret([]byte(c.FieldName)) {
 			f.names = append(f.names, []byte(c.FieldName))

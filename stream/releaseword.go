@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"regexp"
 
+	"sluice/internal/filter/reported"
 	"sluice/policy"
 )
 
@@ -13,7 +14,7 @@ import (
 
 const (
 	releasedField = "X-Sluice-Released"
-	junkForField  = "X-Sluice-Junk-For"
+	junkForField  = reported.JunkForField
 )
 
 // anyWord matches what a server may read as the word of any tenant or pod: its digits, encoded words, and octets

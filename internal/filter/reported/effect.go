@@ -75,19 +75,18 @@ func (m Message) isCopy(match fingerprint.Match, r *Record) bool {
 	return match.Kind == fingerprint.Campaign && (!match.WrittenBy(m.Sender) || Hide(r.Sender) == Hide(m.Sender))
 }
 
-// FindSharers returns the people who have reported mail like m when it came to an address that is not theirs alone: each
-// mailbox with the report. It lacks those whose name is hidden.
-func (x *Index) FindSharers(m Message, recipient string) map[string]*Record {
+// FindSharers returns the mailboxes that have reported mail like m when it came to an address that is not theirs alone,
+// once for each report. It lacks those whose name is hidden.
+func (x *Index) FindSharers(m Message, recipient string) (sharers []string) {
 	to := Hide(x.Names.Mailbox(recipient))
 	var found []*Record
 	for _, match := range m.Matches {
 		all := x.copyList(key{kind: ofShared, who: to, campaign: match.ID})
 		found = append(found, slices.DeleteFunc(all, func(r *Record) bool { return !m.isCopy(match, r) })...)
 	}
-	sharers := map[string]*Record{}
 	for _, r := range append(found, x.copyList(key{kind: ofShared, who: to, what: m.Author})...) {
 		if mailbox := x.findHolder(r.Who, r); mailbox != "" && Show(r.Who) == r.Who {
-			sharers[mailbox] = r
+			sharers = append(sharers, mailbox)
 		}
 	}
 	return sharers

@@ -189,8 +189,8 @@ func TestSystemMailIsSigned(t *testing.T) {
 func TestOddEnvelopesAreRelayed(t *testing.T) {
 	h := startForwarding(t, forwardingPlace{})
 	for _, from := range []string{"SRS0=fGv9=BC=far.test=bounce-" + strings.Repeat("4", 90) + "@srs.school.test", "ann+caf_=pat=far.test@school.test"} {
-		h.wantForward("rewritten", from, "X-Sluice-Released: 0123456789abcdef\r\n"+letterOf("x@far.test"), "250")
-		if bytes.Contains(h.last(), []byte("X-Sluice-Released")) {
+		h.wantForward("rewritten", from, "X-Sluice-Released: 0123456789abcdef\r\nx-sluice-junk-for:\r\n reporter@school.test\r\n"+letterOf("x@far.test"), "250")
+		if bytes.Contains(h.last(), []byte("X-Sluice-Released")) || bytes.Contains(h.last(), []byte("reporter@")) {
 			t.Error("the release word has left")
 		}
 	}

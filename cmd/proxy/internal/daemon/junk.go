@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"cmp"
+	"context"
 	"regexp"
 	"slices"
 	"strings"
@@ -50,31 +51,54 @@ func completeLogin(here *site.Site, login string, message []byte) string {
 // receivedFor matches the recipient in a Received field.
 var receivedFor = regexp.MustCompile(`(?i)\sfor\s+<?(` + anAddress.String() + `)`)
 
-// findOtherRecipient returns the address of the site to which a user's message came, or "" if that is known as hers. It
-// needs no proof, as a report covers that address only for her.
-func findOtherRecipient(here *site.Site, user string, message []byte) string {
+// envelopeWait is how long a move waits for the history: 2 s, as the mail server waits for it.
+const envelopeWait = 2 * time.Second
+
+// listRecipients returns the mailboxes for which a message was accepted, or nil if the history does not have it.
+func (rp *reporting) listRecipients(ctx context.Context, id string) (all []string) {
+	if id == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, envelopeWait)
+	defer cancel()
+	if o, _ := rp.history.Get(ctx, id, policy.Everybody); o != nil {
+		for _, to := range o.To {
+			if mailbox := rp.site.Mailbox(to.Address); to.Code/100 == 2 && !slices.Contains(all, mailbox) {
+				all = append(all, mailbox)
+			}
+		}
+	}
+	return all
+}
+
+// afterSluice matches the part of a header that no sender has written: all up to the date in our own Received field.
+var afterSluice = regexp.MustCompile(`(?s)^.*?\(Sluice\)[^;]*`)
+
+// mostTrace is how far that field is looked for: 64 KiB.
+const mostTrace = 64 << 10
+
+// findOtherRecipient returns the address of the site by which a message reached a user, or "" if that is hers or unknown.
+// Where its recipients leave that open, the fields of her own server decide. To and Cc prove nothing.
+func findOtherRecipient(here *site.Site, user string, recipients []string, message []byte) string {
 	mailbox := here.Mailbox(user)
-	for _, field := range [...]string{"X-Original-To", "Received", "To", "Cc"} {
-		var found []string
-		for _, value := range stream.HeaderValues(message, field) {
+	if slices.Contains(recipients, mailbox) {
+		return ""
+	} else if len(recipients) == 1 {
+		return recipients[0]
+	}
+	ours := slices.Concat(afterSluice.Find(message[:min(len(message), mostTrace)]), []byte("\n"))
+	for _, field := range [...]string{"X-Original-To", "Received"} {
+		for _, value := range stream.HeaderValues(ours, field) {
 			if field == "Received" {
 				value = receivedFor.FindString(value)
 			}
-			for _, address := range anAddress.FindAllString(value, 100) {
-				if _, ours := here.TenantOf(policy.DomainOf(here.Mailbox(address))); ours {
-					found = append(found, here.Mailbox(address))
-				}
+			to := here.Mailbox(anAddress.FindString(value))
+			switch _, isHere := here.TenantOf(policy.DomainOf(to)); {
+			case to == mailbox && field != "Received": // Dovecot's Received names her, whatever address the message came to
+				return ""
+			case to != "" && to != mailbox && isHere && (recipients == nil || slices.Contains(recipients, to)):
+				return to
 			}
-		}
-		// Dovecot's own Received field names her, whatever address the message came to.
-		if field == "Received" {
-			found = slices.DeleteFunc(found, func(to string) bool { return to == mailbox })
-		}
-		if slices.Contains(found, mailbox) {
-			break
-		}
-		if len(found) > 0 {
-			return found[0]
 		}
 	}
 	return ""

@@ -26,12 +26,14 @@ import (
 	"sluice/reports"
 	"sluice/stream"
 	"sluice/stream/wire"
+	"sluice/tracking"
 )
 
 // reporting takes reports of spam and ham: from the admin address, the console and mail.
 type reporting struct {
 	desk      *reports.Desk // nil if campaigns is
 	campaigns *campaigns
+	history   *tracking.Log
 	keeper    *keeper
 	modules   *modules
 	site      *site.Site
@@ -40,8 +42,8 @@ type reporting struct {
 	log       *slog.Logger
 }
 
-func openReports(campaigns *campaigns, origins *origin.Memory, keeper *keeper, modules *modules, here *site.Site, pod *pod, phase *phase, log *slog.Logger) (*reporting, service) {
-	rp := &reporting{nil, campaigns, keeper, modules, here, pod, phase, log}
+func openReports(campaigns *campaigns, origins *origin.Memory, history *tracking.Log, keeper *keeper, modules *modules, here *site.Site, pod *pod, phase *phase, log *slog.Logger) (*reporting, service) {
+	rp := &reporting{nil, campaigns, history, keeper, modules, here, pod, phase, log}
 	if campaigns == nil {
 		return rp, service{}
 	}
@@ -157,8 +159,8 @@ func (rp *reporting) serveReport(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusBadRequest, "by: "+err.Error())
 		return
 	}
-	if by != "" {
-		report.Submission.To = findOtherRecipient(rp.site, report.User, message)
+	if by != "" && !report.Ham {
+		report.Submission.To = findOtherRecipient(rp.site, report.User, rp.listRecipients(r.Context(), report.ID), message)
 	}
 	switch done, err := rp.submitReport(r.Context(), report); {
 	case errors.Is(err, reported.ErrNoRoom):

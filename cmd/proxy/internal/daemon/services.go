@@ -82,7 +82,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 	rejudged, modelReports := openModelReports(here, mail, counter)
 	pod.reports = &reported.Index{Names: here, Counts: pod, Now: time.Now, Hashed: conf.Tracking.Addresses == "hashed", Rejudged: rejudged}
 	origins, recalling := openOrigins(conf, stores, pod, log)
-	reporting, reports := openReports(campaigns, origins, keeper, modules, here, pod, phase, log)
+	reporting, reports := openReports(campaigns, origins, mail, keeper, modules, here, pod, phase, log)
 	lists, listing := openLists(conf.Settings.Live, pod, keeper, here, phase, log)
 	guard, suspensions := openGuard(conf, here, pod, keeper, server, phase, log)
 	teacher, learning := openLearner(conf, here, pod, stores, modules, reporting.desk, phase, log)

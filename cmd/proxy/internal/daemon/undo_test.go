@@ -262,6 +262,41 @@ func TestMoveCoversTheAddressToWhichItCame(t *testing.T) {
 	}
 }
 
+func TestByWhichAddressAMessageCame(t *testing.T) {
+	s := startCorrectedSite(t, "")
+	const info, ours = "info@school.test", "Received: from far by mx (Sluice) with ESMTP id 1"
+	const senders = "; today\nX-Original-To: bob@school.test\nReceived: by far (Sluice) for <bob@school.test>; today\nTo: bob@school.test\n\n"
+	for _, c := range []struct {
+		recipients   []string
+		header, want string
+	}{
+		{[]string{bobAtSchool, annAtSchool}, ours, ""},
+		{[]string{info}, ours, info},
+		{[]string{bobAtSchool, info}, ours, ""},
+		{[]string{bobAtSchool, info}, "X-Original-To: " + info + "\n" + ours, info},
+		{[]string{bobAtSchool, info}, "X-Original-To: cleo@school.test\n" + ours, ""},
+		{nil, ours, ""},
+		{nil, "X-Original-To: head@school.test\n" + ours, ""},
+		{nil, "Received: by imap for <ann@school.test>; today\n" + ours + "\n for <" + info + ">", info},
+	} {
+		if got := findOtherRecipient(s.site, annAtSchool, c.recipients, []byte(c.header+senders)); got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+	blind := s.want("", farNews, annAtSchool, 1)
+	blind.delivered = "X-Original-To: bob@school.test\r\n" + strings.Replace(blind.delivered, "To: ann@", "To: bob@", 1)
+	s.move(blind, "spam", annAtSchool)
+	shared := s.move(s.want("", farNews, info, 2), "spam", annAtSchool)
+	for to, want := range map[string]bool{bobAtSchool: false, info: true} {
+		if got := s.want("", farNews, to, 3).delivered; strings.Contains(got, annAtSchool) != want {
+			t.Errorf("to %s:\n%s", to, got)
+		}
+	}
+	if n := s.pod.reports.CountHits(s.pod.reports.Get(shared.ID)); n != 0 {
+		t.Errorf("she can count %d messages to another address", n)
+	}
+}
+
 func TestReportsFollowARenamedPerson(t *testing.T) {
 	s := startCorrectedSite(t, "")
 	const sue, susan = "sue@school.test", "susan@school.test"
