@@ -20,10 +20,10 @@ func (b *book) cast(v ballot) (id fingerprint.ID, state fingerprint.State, resul
 	if v.Source.isEvidence() && p.result == Counted && b.isOver(floodShare) {
 		return p.campaign, b.catalogue.State(p.campaign), Full
 	}
+	if result := b.applyAll(p.steps, false); result != Counted {
+		return p.campaign, b.catalogue.State(p.campaign), result
+	}
 	for i := range p.steps {
-		if result := b.apply(&p.steps[i]); result != Counted {
-			return p.campaign, b.catalogue.State(p.campaign), result
-		}
 		b.archive.SaveLater(register, p.steps[i].write())
 	}
 	return p.campaign, b.catalogue.State(p.campaign), p.result
@@ -58,25 +58,39 @@ func (b *book) enact(ctx context.Context, makePlan func() plan) (plan, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	defer b.records.WatchHam(append(slices.Clip(p.dropped), p.record)...)()
-	before := make([]*entry, len(p.steps))
-	for i := range p.steps {
-		before[i] = b.all[p.steps[i].key]
-	}
-	for i := range p.steps {
-		switch b.apply(&p.steps[i]) {
-		case Full:
-			b.revert(p.steps, before)
-			return plan{campaign: p.campaign, result: Full}, nil
-		case Failed:
-			p.result, p.record = Failed, nil
-			return p, nil
-		}
+	switch b.applyAll(p.steps, true) {
+	case Full:
+		return plan{campaign: p.campaign, result: Full}, nil
+	case Failed:
+		p.result, p.record = Failed, nil
 	}
 	return p, nil
 }
 
-// revert gives the registers of some steps the entries that they had before, also in the archive.
-func (b *book) revert(steps []step, before []*entry) {
+// applyAll carries out all steps or none, and then updates each of their campaigns once. Only steps that the archive
+// has already are left half done when the memory fails, as it completes them. The result is Counted, Failed or Full.
+func (b *book) applyAll(steps []step, isArchived bool) Result {
+	before, changed := make([]*entry, len(steps)), []fingerprint.ID{}
+	for i, s := range steps {
+		before[i], changed = b.all[s.key], append(changed, (&entry{vote: s.vote, record: s.record}).campaigns()...)
+		if before[i] != nil { // revert may bring it back
+			changed = append(changed, before[i].campaigns()...)
+		}
+	}
+	defer b.settleEach(changed)
+	for i := range steps {
+		if result := b.apply(&steps[i], steps[i].write()); result != Counted {
+			if result == Full || !isArchived {
+				b.revert(steps, before, isArchived)
+			}
+			return result
+		}
+	}
+	return Counted
+}
+
+// revert gives the registers of some steps the entries that they had before, also in the archive if it has them.
+func (b *book) revert(steps []step, before []*entry, isArchived bool) {
 	for i, s := range slices.Backward(steps) {
 		e, back := before[i], step{key: s.key, vote: s.vote, record: s.record, removes: true}
 		if e != nil {
@@ -89,16 +103,16 @@ func (b *book) revert(steps []step, before []*entry) {
 			w.Life = max(w.Life-time.Since(e.made), time.Second)
 		}
 		if b.all[s.key] != e {
-			b.applyAs(&back, w)
+			b.apply(&back, w)
 		}
-		b.archive.SaveLater(register, w)
+		if isArchived {
+			b.archive.SaveLater(register, w)
+		}
 	}
 }
 
-// apply shares a step with all pods, and updates its campaign. The result is Counted, Failed or Full.
-func (b *book) apply(s *step) Result { return b.applyAs(s, s.write()) }
-
-func (b *book) applyAs(s *step, w Write) Result {
+// apply shares a step with all pods.
+func (b *book) apply(s *step, w Write) Result {
 	e := &entry{key: s.key, vote: s.vote, record: s.record, made: time.Now(), sum: maphash.Bytes(sums, w.Value)}
 	switch err := b.registers.Save(context.Background(), register, s.key, w.Value, w.Life); {
 	case errors.Is(err, cluster.ErrNoRoom):
@@ -112,9 +126,6 @@ func (b *book) applyAs(s *step, w Write) Result {
 			s.record.ID, e.made = idOf(s.key), s.record.Time
 		}
 		b.enter(e)
-	}
-	for _, id := range e.campaigns() {
-		b.settle(id)
 	}
 	return Counted
 }

@@ -88,10 +88,7 @@ func (b *book) Renew() {
 			changed = append(changed, e.campaigns()...)
 		}
 	}
-	slices.Sort(changed)
-	for _, id := range slices.Compact(changed) {
-		b.settle(id)
-	}
+	b.settleEach(changed)
 }
 
 func lifeOf(s source) time.Duration {

@@ -161,6 +161,11 @@ func (b *book) countWrong(before, now []reported.Voice) {
 			}
 		}
 	}
+	b.settleEach(changed)
+}
+
+// settleEach settles each of some campaigns once. It overwrites changed.
+func (b *book) settleEach(changed []fingerprint.ID) {
 	slices.Sort(changed)
 	for _, id := range slices.Compact(changed) {
 		b.settle(id)
