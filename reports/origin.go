@@ -50,8 +50,12 @@ func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sit
 	if receipt, err := d.receipts.open(f.id, f.receipt); err == nil {
 		r.setOrigin(f.findOrigin(receipt, shared))
 		r.judged = string(receipt.Sketch)
+		if judged, err := fingerprint.ParseSketch(receipt.Sketch); err == nil && len(judged.Text) > 0 {
+			r.fitSketch(func(s *fingerprint.Sketch) bool { return len(s.Text) > 0 }) // that of a bounce has none
+		}
 	} else if f.id != "" {
-		if o, err := d.origins.Find(ctx, f.id); err == nil && o.Text == r.Sketch.ID() { // an id can be copied into another text
+		o, err := d.origins.Find(ctx, f.id)
+		if err == nil && r.fitSketch(func(s *fingerprint.Sketch) bool { return s.ID() == o.Text }) { // an id can be copied into another text
 			r.setOrigin(o)
 			r.judged = string(o.Sketch)
 		}
@@ -64,4 +68,14 @@ func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sit
 		r.address, r.customer = cmp.Or(claimed.Writer(), claimed.Author), ifLearned
 	}
 	return r.traced
+}
+
+// fitSketch reports whether the sketch of a file fits its delivery. It takes that of Submission.WithPath if only that does.
+func (r *Report) fitSketch(fits func(*fingerprint.Sketch) bool) bool {
+	if withPath := r.submission().WithPath; withPath != nil && !fits(r.Sketch) {
+		if s := withPath(); s != nil && fits(s) {
+			r.Sketch = s
+		}
+	}
+	return fits(r.Sketch)
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"hash"
+	"regexp"
 	"slices"
 
 	"sluice/filter"
@@ -16,7 +17,7 @@ import (
 // servers have the same program, so its sketch has none of them: it has one hash, of what it returns. The words of that
 // would not do either, as they are usually the recipient's own, which her next message may have too.
 //
-// A reported file must have the same sketch, so the envelope has no say. The methods of the nil bounce do nothing.
+// The methods of the nil bounce do nothing.
 type bounce struct {
 	returns bool      // it has a delivery status, or a returned header
 	baited  bool      // it has a link or a file
@@ -40,8 +41,8 @@ var returnedTypes = []string{
 	"text/rfc822-headers", "message/global-headers",
 }
 
-// returnedFields begin a line of a header that is returned in the text, as by qmail.
-var returnedFields = [][]byte{[]byte("received:"), []byte("return-path:"), []byte("message-id:")}
+// returnedHeader matches a header that is returned in the text, as by qmail: two fields, as prose can have one such word.
+var returnedHeader = regexp.MustCompile(`(?s)(received|return-path|message-id):.*\b(received|message-id|from|subject):|\b(from|subject):.*message-id:`)
 
 func (b *bounce) open(p *filter.Part) {
 	if b != nil && p.MIME != nil {
@@ -91,14 +92,10 @@ func (b *bounce) link() {
 	}
 }
 
-// isReal reports whether the message is a bounce. Phishing that poses as one returns nothing, and has a link or a file.
-func (b *bounce) isReal() bool {
-	if b == nil {
-		return false
-	}
-	words := bytes.ToLower(b.words)
-	return b.returns || slices.ContainsFunc(returnedFields, func(name []byte) bool { return bytes.Contains(words, name) }) ||
-		!b.baited && len(words) <= mostNotice
+// isReal reports whether the body is that of a bounce. Spam that poses as one returns nothing, and has a link, a file or a
+// reverse-path.
+func (b *bounce) isReal(isNull bool) bool {
+	return b != nil && (b.returns || returnedHeader.Match(bytes.ToLower(b.words)) || isNull && !b.baited && len(b.words) <= mostNotice)
 }
 
 // sketch returns the sketch of a bounce. If too little is returned, only the same bounce has it again: stamp has its

@@ -77,6 +77,8 @@ func TestSpamInBouncesIsACopy(t *testing.T) {
 		"backscatter of one spam":  {bounceForms["a report"](1, original(text)), reportOf(2, "MAILER-DAEMON@z.test", "No such user.", "message/rfc822", original(text))},
 		"spam that poses as one":   {plain(text), reportOf(2, "MAILER-DAEMON@z.test", text, "message/rfc822", original(signature))},
 		"phishing that claims one": {phishing(1), phishing(2)},
+		"with a word of a header":  {phishing(1) + "Received: 3 messages\r\n", phishing(2) + "Received: 3 messages\r\n"},
+		"a file with a sender":     {"Return-Path: <a@x.test>\r\n" + bounceForms["words alone"](1, ""), bounceForms["words alone"](2, "")},
 	} {
 		c := newChain(t)
 		c.report(pair[0], fingerprint.Refuse, fingerprint.Facts{Operator: true})

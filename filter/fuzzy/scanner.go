@@ -30,6 +30,7 @@ type scanner struct {
 	header   sender.Header
 	stamp    uint64       // a hash of Date and Message-ID
 	bounce   *bounce      // nil: the header has no sign of one
+	hasPath  bool         // Return-Path names a sender, as in a file, which has no envelope
 	part     *filter.Part // of the last text
 	shown    bool         // most programs show that part
 	reading  int          // of that part; others are ignored
@@ -72,10 +73,12 @@ func (s *scanner) Field(p *filter.Part, f mime.Field) {
 	case s.from.Take(p, f) != nil:
 	case bytes.EqualFold(f.Name, []byte("Date")), bytes.EqualFold(f.Name, []byte("Message-ID")):
 		s.stamp ^= xxh3.Hash(bytes.TrimSpace(f.Value))
+	case bytes.EqualFold(f.Name, []byte("Return-Path")): // QUIRK: Postfix's pipe and Sendmail write MAILER-DAEMON for <>
+		s.hasPath = s.hasPath || bytes.Contains(f.Value, []byte("@")) && !bytes.Contains(f.Value, []byte("MAILER-DAEMON"))
 	default:
 		s.header.Take(f, nil)
 	}
-	if s.bounce == nil && p.Parent == nil && s.header.BounceSigns(&s.from.From) > 0 {
+	if s.bounce == nil && p.Parent == nil && s.header.IsBounce(&s.from.From, true) {
 		s.bounce = &bounce{sum: sha256.New()}
 	}
 }
@@ -165,7 +168,7 @@ func (s *scanner) IsReady() bool {
 	m := s.module
 	sketch := s.builder.Finish()
 	s.matches = m.Catalogue.Lookup(sketch, nil) // also of a bounce, or known spam could pose as one
-	if s.bounce.isReal() {
+	if isNull := s.envelope.From.IsNull() && !s.hasPath; s.bounce.isReal(isNull) && s.header.IsBounce(&s.from.From, isNull) {
 		sketch = s.bounce.sketch(m.Catalogue, s.stamp)
 		s.matches = append(m.Catalogue.Lookup(sketch, nil), s.matches...)
 	}

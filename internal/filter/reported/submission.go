@@ -20,6 +20,9 @@ type Submission struct {
 	Neutral bool
 	// To is the address to which a user's message came. It may be empty.
 	To string
+	// WithPath returns the sketch that a file has if it came with a reverse-path, or nil. Without Return-Path it may have
+	// been taken for a bounce. It may be nil.
+	WithPath func() *fingerprint.Sketch
 
 	// Like is the ID of an earlier report, which stands in for its message.
 	Like string

@@ -89,8 +89,7 @@ func (f *Facts) attribute(s Sender, h *Header) (_ Sender, unconfirmed claim) {
 	if s.Name == "" {
 		return s, claim{}
 	}
-	signs := h.BounceSigns(f.Read)
-	if signs == 2 || signs == 1 && (f.Envelope == nil || f.Envelope.From.IsNull()) {
+	if h.IsBounce(f.Read, f.Envelope == nil || f.Envelope.From.IsNull()) {
 		s.Role = Bounce
 		return s, claim{}
 	}

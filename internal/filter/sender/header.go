@@ -72,16 +72,10 @@ func (h *Header) takeRecipients(list []byte, e *filter.Envelope) {
 	}
 }
 
-// BounceSigns returns how many of the two signs of a bounce the header has: a mail server as its author, and the fields
-// of a delivery report. The third sign is the null reverse-path, which a stored message lacks.
-func (h *Header) BounceSigns(from *From) (n int) {
-	if h.report {
-		n++
-	}
-	if from.IsServer() {
-		n++
-	}
-	return n
+// IsBounce reports whether a message has two of the three signs of a bounce: a mail server as its author, the fields of a
+// delivery report, and the null reverse-path.
+func (h *Header) IsBounce(from *From, isNull bool) bool {
+	return h.report && isNull || (h.report || isNull) && from.IsServer()
 }
 
 // serverNames are the local parts from which mail servers write.

@@ -254,6 +254,10 @@ func (rp *reporting) readReport(ctx context.Context, r *reports.Report, from io.
 	if r.Sketch, err = rp.sketch(ctx, content); err != nil {
 		return nil, false, err
 	}
+	r.Submission.WithPath = func() *fingerprint.Sketch {
+		s, _ := rp.sketch(ctx, append([]byte("Return-Path: <sender@invalid>\r\n"), content...)) // it has just been read
+		return s
+	}
 	return content, rp.desk.Trace(ctx, r, content, conf.KnownSites), nil
 }
 

@@ -322,3 +322,17 @@ func TestReportsFollowARenamedPerson(t *testing.T) {
 	admin.want(200, "DELETE /vault/"+susan)
 	admin.see("GET /reports", "!"+id)
 }
+
+// The reported files have no Return-Path, so only the pod's memory or a receipt tells that they had a sender.
+func TestSpamWithSignsOfABounceCanBeReported(t *testing.T) {
+	for _, settings := range []string{"", "reports: {spam: spam@report.school.test}\n"} {
+		s := startCorrectedSite(t, settings)
+		const failed = "X-Failed-Recipients: a@far.test\r\n"
+		for i, c := range []struct{ local, field string }{{"postmaster", ""}, {"news", failed}, {"postmaster", failed}} {
+			if done := s.move(s.want("", c.local+"@far.test", annAtSchool, uint64(i), c.field), "spam", ""); !done.Traced {
+				t.Errorf("%+v: %+v", c, done)
+			}
+			s.want("fuzzy.campaign", c.local+"@other.test", bobAtSchool, uint64(i), c.field)
+		}
+	}
+}

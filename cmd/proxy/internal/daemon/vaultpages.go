@@ -3,6 +3,8 @@ package daemon
 import (
 	"context"
 	"errors"
+	"io"
+	"strings"
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/filter/sender"
@@ -56,6 +58,6 @@ func (rp *reporting) readStored(ctx context.Context, report *reports.Report, v *
 		return err
 	}
 	report.ID, report.Domain = e.Card.Tracking, rp.findProvenName(e) // unless the message is traced
-	_, _, err = rp.readReport(ctx, report, message)
+	_, _, err = rp.readReport(ctx, report, io.MultiReader(strings.NewReader("Return-Path: <"+e.Card.Envelope.From+">\r\n"), message))
 	return err
 }
