@@ -184,6 +184,7 @@ func (c *Pages) findReport(q *web.Call) (*reported.Record, error) {
 type reportDetails struct {
 	Row
 	Proven, Known bool              `json:"-"` // its sender is
+	Crowded       bool              `json:"-"` // as backend.ReportDesk.IsCrowded
 	RejectsUntil  time.Time         `json:"-"`
 	Appeals       []settings.Record `json:"-"` // for operators
 }
@@ -195,6 +196,7 @@ func (c *Pages) showOneReport(q *web.Call) (any, error) {
 	}
 	titled, _ := c.addSubjects(q, r)
 	page := &reportDetails{Row: c.rowWithSubject(q.Who, titled[0]), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.setup.Now().Add(reported.Life)}
+	page.Crowded = c.site.ReportDesk().IsCrowded != nil && c.site.ReportDesk().IsCrowded()
 	if q.Who.All {
 		page.Appeals = c.ListAppeals(r, "")
 	}

@@ -21,6 +21,8 @@ type ReportDesk struct {
 	ListForgotten func(ctx context.Context, ids []string) []string
 	// IsKnown reports whether a sender is a known one for the tenant of a domain, or for all if that is "".
 	IsKnown func(domain, sender string) bool
+	// IsCrowded reports whether reports are about to give way to newer ones. It may be nil.
+	IsCrowded func() bool
 	// CheckRead returns an error while reports may be missing.
 	CheckRead func(context.Context) error
 }
