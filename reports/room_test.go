@@ -273,6 +273,9 @@ func TestRefusedReportLeavesNothing(t *testing.T) {
 		if _, _, result, _ := d.Submit(t.Context(), r); result != Full {
 			t.Errorf("with room for its vote only: %s", result)
 		}
+		if _, _, result := d.Take(r); result != Full {
+			t.Errorf("the same, without waiting: %s", result)
+		}
 	}
 	if countRegisters(m) != 2 || !maps.EqualFunc(maps.Collect(m.All(register)), a.values, bytes.Equal) || d.stateOf(d.message(1)) != state {
 		t.Errorf("%d registers, and %d in the archive", countRegisters(m), len(a.values))
