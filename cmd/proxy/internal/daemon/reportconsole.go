@@ -93,7 +93,10 @@ func (rp *reporting) consoleDesk(origins *origin.Memory) *backend.ReportDesk {
 	}
 	return &backend.ReportDesk{
 		Index: rp.pod.reports, Undo: rp.undoReports, ListForgotten: origins.ListForgotten, CheckRead: rp.checkRead,
-		IsCrowded: func() bool { return rp.pod.Fill()["report"] >= nearlyFull },
+		IsCrowded: func() bool {
+			_, isRedisFull := rp.pod.ReportRoom()
+			return isRedisFull || rp.pod.Fill()["report"] >= nearlyFull
+		},
 		// The Peer has no reports, so this is the sender's standing before them.
 		IsKnown: func(domain, sender string) bool {
 			return rp.site.Config().NewKnownSenders(rp.pod.Peer).Is(cmp.Or(rp.site.Policy().TenantOf(domain), domain), sender)

@@ -336,3 +336,14 @@ func TestSpamWithSignsOfABounceCanBeReported(t *testing.T) {
 		}
 	}
 }
+
+func TestReportsPageWarnsOfAFullMemory(t *testing.T) {
+	s := startCorrectedSite(t, "")
+	page, operator := "GET /reports/"+s.move(s.want("", farNews, annAtSchool, 1), "spam", annAtSchool).ID, signIn(t, s.Proxy, "operator", "")
+	operator.see(page, "at the latest", "!much sooner")
+	room, _ := s.pod.ReportRoom()
+	for i := range room * 95 / 100 {
+		s.pod.Put(17, [16]byte{byte(i), byte(i >> 8), byte(i >> 16)}, []byte{255}, time.Hour)
+	}
+	operator.see(page, "much sooner")
+}
