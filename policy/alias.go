@@ -104,7 +104,11 @@ func (b *builder) follow(a *alias) {
 			b.fail(a.path, "no route takes mail for what it stands for")
 		}
 	case next.state == following:
-		b.fail(next.path, "leads back to itself")
+		circle := next.from.AppendAddress(nil)
+		for at := next; at != a; at = find(b.aliases, at.next) {
+			circle = at.next.AppendAddress(append(circle, " → "...))
+		}
+		b.fail(next.path, "leads back to itself: "+string(a.next.AppendAddress(append(circle, " → "...))))
 	default:
 		b.follow(next)
 		a.to = next.to

@@ -379,3 +379,10 @@ func BenchmarkScope(b *testing.B) {
 		})
 	}
 }
+
+func TestErrorNamesACircleOfAliases(t *testing.T) {
+	_, err := New(Settings{Aliases: map[string]string{"a@y.test": "b@y.test", "b@y.test": "c@y.test", "c@y.test": "d@y.test", "d@y.test": "b@y.test"}})
+	if err == nil || !strings.Contains(err.Error(), ": b@y.test → c@y.test → d@y.test → b@y.test") {
+		t.Error(err)
+	}
+}

@@ -219,7 +219,7 @@ func checkAlias(owner, name, value string) (string, string, error) {
 		return "", "", invalid("value", err.Error())
 	}
 	if to == alias {
-		return "", "", invalid("value", "stands for itself")
+		return "", "", invalid("value", "this would form a circle: "+alias+" → "+to)
 	}
 	return alias, to, nil
 }

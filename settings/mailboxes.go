@@ -113,8 +113,8 @@ func (p packed) joined(number byte, now int64) (text string) {
 	return text
 }
 
-// PutMailboxes is Put for a list of mailboxes. The error is a *Conflict for an answer, or ErrNotSaved, also
-// while records may be missing: the plan was made without them.
+// PutMailboxes is Put for a list of mailboxes. The error is an *Invalid for a circle, a *Conflict for an answer, or
+// ErrNotSaved, also while records may be missing: the plan was made without them.
 func (b *Book) PutMailboxes(ctx context.Context, who string, plan *lists.Plan) error {
 	if len(b.journals) > 0 && b.Incomplete() {
 		return errors.Join(ErrNotSaved, errNoRecords)
@@ -147,6 +147,12 @@ func (b *Book) PutMailboxes(ctx context.Context, who string, plan *lists.Plan) e
 	}
 	if err != nil {
 		return err
+	}
+	if !plan.ByDirectory { // a sync that fails would keep the roles of those who have left
+		removed := slices.DeleteFunc(slices.Concat(first, later), func(c checked) bool { return c.Value != "" })
+		if err := b.checkCircles(removed, plan.Effects); err != nil {
+			return err
+		}
 	}
 	all = append(all, later...)
 	slices.SortFunc(all, checked.compare)

@@ -45,7 +45,7 @@ func (b *Book) Put(ctx context.Context, who string, changes ...Change) error {
 			return err
 		}
 	}
-	if err := cmp.Or(b.checkClaims(wanted), b.checkNotPassed(wanted)); err != nil {
+	if err := cmp.Or(b.checkClaims(wanted), b.checkNotPassed(wanted), b.checkCircles(wanted, nil)); err != nil {
 		return err
 	}
 	if err := b.agrees(slices.SortedFunc(slices.Values(slices.Concat(cleared, wanted)), checked.compare)); err != nil {
