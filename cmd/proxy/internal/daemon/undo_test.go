@@ -262,6 +262,41 @@ func TestMoveCoversTheAddressToWhichItCame(t *testing.T) {
 	}
 }
 
+func TestByWhichAddressAMessageCame(t *testing.T) {
+	s := startCorrectedSite(t, "")
+	const info, ours = "info@school.test", "Received: from far by mx (Sluice) with ESMTP id 1"
+	const senders = "; today\nX-Original-To: bob@school.test\nReceived: by far (Sluice) for <bob@school.test>; today\nTo: bob@school.test\n\n"
+	for _, c := range []struct {
+		recipients   []string
+		header, want string
+	}{
+		{[]string{bobAtSchool, annAtSchool}, ours, ""},
+		{[]string{info}, ours, info},
+		{[]string{bobAtSchool, info}, ours, ""},
+		{[]string{bobAtSchool, info}, "X-Original-To: " + info + "\n" + ours, info},
+		{[]string{bobAtSchool, info}, "X-Original-To: cleo@school.test\n" + ours, ""},
+		{nil, ours, ""},
+		{nil, "X-Original-To: head@school.test\n" + ours, ""},
+		{nil, "Received: by imap for <ann@school.test>; today\n" + ours + "\n for <" + info + ">", info},
+	} {
+		if got := findOtherRecipient(s.site, annAtSchool, c.recipients, []byte(c.header+senders)); got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+	blind := s.want("", farNews, annAtSchool, 1)
+	blind.delivered = "X-Original-To: bob@school.test\r\n" + strings.Replace(blind.delivered, "To: ann@", "To: bob@", 1)
+	s.move(blind, "spam", annAtSchool)
+	shared := s.move(s.want("", farNews, info, 2), "spam", annAtSchool)
+	for to, want := range map[string]bool{bobAtSchool: false, info: true} {
+		if got := s.want("", farNews, to, 3).delivered; strings.Contains(got, annAtSchool) != want {
+			t.Errorf("to %s:\n%s", to, got)
+		}
+	}
+	if n := s.pod.reports.CountHits(s.pod.reports.Get(shared.ID)); n != 0 {
+		t.Errorf("she can count %d messages to another address", n)
+	}
+}
+
 func TestReportsFollowARenamedPerson(t *testing.T) {
 	s := startCorrectedSite(t, "")
 	const sue, susan = "sue@school.test", "susan@school.test"
@@ -286,4 +321,29 @@ func TestReportsFollowARenamedPerson(t *testing.T) {
 	s.want("reports.sender", farNews, susan, 4)
 	admin.want(200, "DELETE /vault/"+susan)
 	admin.see("GET /reports", "!"+id)
+}
+
+// The reported files have no Return-Path, so only the pod's memory or a receipt tells that they had a sender.
+func TestSpamWithSignsOfABounceCanBeReported(t *testing.T) {
+	for _, settings := range []string{"", "reports: {spam: spam@report.school.test}\n"} {
+		s := startCorrectedSite(t, settings)
+		const failed = "X-Failed-Recipients: a@far.test\r\n"
+		for i, c := range []struct{ local, field string }{{"postmaster", ""}, {"news", failed}, {"postmaster", failed}} {
+			if done := s.move(s.want("", c.local+"@far.test", annAtSchool, uint64(i), c.field), "spam", ""); !done.Traced {
+				t.Errorf("%+v: %+v", c, done)
+			}
+			s.want("fuzzy.campaign", c.local+"@other.test", bobAtSchool, uint64(i), c.field)
+		}
+	}
+}
+
+func TestReportsPageWarnsOfAFullMemory(t *testing.T) {
+	s := startCorrectedSite(t, "")
+	page, operator := "GET /reports/"+s.move(s.want("", farNews, annAtSchool, 1), "spam", annAtSchool).ID, signIn(t, s.Proxy, "operator", "")
+	operator.see(page, "at the latest", "!much sooner")
+	room, _ := s.pod.ReportRoom()
+	for i := range room * 95 / 100 {
+		s.pod.Put(17, [16]byte{byte(i), byte(i >> 8), byte(i >> 16)}, []byte{255}, time.Hour)
+	}
+	operator.see(page, "much sooner")
 }
