@@ -1,6 +1,10 @@
 package policy
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/gaissmai/bart"
+)
 
 // seekingPeople are People who let policy see which of a mailbox's entries match.
 type seekingPeople interface {
@@ -10,7 +14,12 @@ type seekingPeople interface {
 
 // FindEntry returns the entry behind a finding of RuleAllow or RuleBlock, in normal form and with the one network that
 // matches. level is the finding's Detail. It is "" if the recipient's lists of that level no longer say so. Do not log it.
+//
+// For any other rule it returns an allow entry, or an exemption from that rule, that names the sender. It need not match.
 func (s *Snapshot) FindEntry(to Mailbox, o Origin, rule, level string) string {
+	if rule != RuleAllow && rule != RuleBlock {
+		return s.findNaming(to, o, rule, level)
+	}
 	for _, m := range o.Coauthors {
 		if entry := s.FindEntry(to, o.withAuthor(m), rule, level); entry != "" {
 			return entry
@@ -37,4 +46,52 @@ func (s *Snapshot) FindEntry(to Mailbox, o Origin, rule, level string) string {
 	}
 	normal, _ := NormalEntry(string(entry)) // an error leaves it unknown
 	return normal
+}
+
+func (s *Snapshot) findNaming(to Mailbox, o Origin, rule, level string) (found string) {
+	sought := SeekOrigin(o, nil)
+	addresses := []*Sought{&sought.path, &sought.list, &sought.author}
+	sought.see = func(entry []byte) {
+		sender, _ := cutSender(entry)
+		if slices.ContainsFunc(addresses, func(a *Sought) bool { return a.isOf(unquoteAmbiguous(sender)) }) {
+			found = string(entry)
+		}
+	}
+	if people, ok := s.people.(seekingPeople); ok && level == mailboxLevel {
+		people.Compare(s.Person(to), &sought)
+	}
+	all := slices.Clone(s.Scope(to).lists)
+	for _, f := range s.Scope(to).forgiveness {
+		if slices.Contains(f.Rules, rule) {
+			all = append(all, lists{allow: f.Senders, level: f.level})
+		}
+	}
+	for _, l := range all {
+		if l = l.now(); l.level != level || l.allow == nil || found != "" {
+			continue
+		}
+		for _, a := range addresses {
+			for i := range slices.Backward(a.address) { // the narrowest last
+				if entry := l.allow.entryOf(string(a.address[i:])); entry != "" {
+					sought.see([]byte(entry))
+				}
+			}
+		}
+	}
+	return found
+}
+
+// entryOf returns what l has for a sender part, as one entry, or "".
+func (l *List) entryOf(sender string) string {
+	networks, has := l.networks[sender].(*bart.Lite)
+	if !has && !l.senders[sender] {
+		return ""
+	}
+	entry := quoteAmbiguous(sender)
+	if has {
+		for p := range networks.AllSorted() {
+			entry += " " + p.String()
+		}
+	}
+	return entry
 }

@@ -49,7 +49,7 @@ func (sc *Scope) forgivenessOf(c *Case) (found []forgiveness) {
 	}
 	for _, f := range sc.forgiveness {
 		on, _ := listed([]lists{{allow: f.Senders}}, c.Origin())
-		if on == Allowed || c.hopes.forgiven && f.Senders.namesSender(c.Peer, anySender) {
+		if on == Allowed || c.hopes.forgiven && f.Senders.namesSender(c, anySender) {
 			found = append(found, f)
 		}
 	}

@@ -41,7 +41,7 @@ const (
 //
 //	entry                     reverse-path          Author      Author.List
 //	block                     always                always      always
-//	allow, with networks      always                if Proven   always
+//	allow, with networks      always                always      always
 //	allow, without networks   unless it is Forged   if Proven   unless Unvouched
 //
 // # Which entry decides

@@ -16,6 +16,7 @@ type Author struct {
 	// List is the mailing list that has sent the message, if its domain proves that. Zero: none has.
 	List Mailbox
 	// Unvouched: an allow entry for List needs networks, as From is ambiguous, or the recipients' own without proof.
+	// If the Author is Awaited, any entry does, as there is no reason to expect a proof.
 	Unvouched bool
 }
 
@@ -26,7 +27,7 @@ const (
 	Unproven Proof = iota // nothing shows that it does, or that it does not
 	Proven                // the Author's domain authenticates it
 	Forged                // it fails, although that domain has a DMARC policy or is the recipient's own
-	// Awaited is for AtRCPT: there is no header yet, and reason to expect a proof. Decide then puts
+	// Awaited is for AtRCPT: there is no header yet. Decide then puts
 	// off a rejection that an allow entry for the Author could prevent.
 	Awaited
 )
@@ -55,7 +56,8 @@ func (o Origin) withAuthor(m Mailbox) Origin {
 type OriginSought struct {
 	path, author, list Sought
 	proof              Proof
-	named              bool // an allow entry names a sender; set only if the proof is Awaited
+	named              bool               // an allow entry names a sender; set only if the proof is Awaited
+	see                func(entry []byte) // gets each entry that Allow does; may be nil
 }
 
 // SeekOrigin is Seek for an Origin, without its Coauthors. space needs twice AddressSpace.
@@ -68,7 +70,7 @@ func SeekOrigin(o Origin, space []byte) (s OriginSought) { // in place: a copy t
 	if l := o.Author.List; !l.IsNull() {
 		s.list = Seek(l, o.Peer, nil)
 	}
-	s.path.forged, s.list.forged = s.proof == Forged, o.Author.Unvouched
+	s.path.forged, s.author.forged, s.list.forged = s.proof == Forged, s.proof != Proven, o.Author.Unvouched
 	return s
 }
 
@@ -77,17 +79,30 @@ func (s *OriginSought) hasList() bool   { return len(s.list.address) > 0 }
 
 // Allow compares the Origin with an entry of the allow list, which is in normal form.
 func (s *OriginSought) Allow(entry []byte) {
+	if s.see != nil {
+		s.see(entry)
+	}
 	s.path.Allow(entry)
 	if s.hasList() {
 		s.list.Allow(entry)
 	}
 	switch {
-	case s.proof == Proven && s.hasAuthor():
+	case s.hasAuthor():
 		s.author.Allow(entry)
 	case s.proof == Awaited && !s.named:
-		sender, _ := cutSender(entry)
-		s.named = !isNetwork(sender) && string(sender) != nullKey
+		sender, networks := cutSender(entry)
+		s.named = !isNetwork(sender) && string(sender) != nullKey && (!s.list.forged || hasPeer(networks, s.path.peer))
 	}
+}
+
+// hasPeer reports whether one of an entry's networks contains peer.
+func hasPeer(networks []byte, peer netip.Addr) bool {
+	for network := range bytes.FieldsSeq(networks) {
+		if p, err := parseNetwork(string(network)); err == nil && p.Contains(peer) {
+			return true
+		}
+	}
+	return false
 }
 
 // Block compares the Origin with an entry of the block list, which is in normal form.
@@ -107,9 +122,7 @@ func (s *OriginSought) search(l lists) {
 	s.path.search(l.block, &s.path.blocks)
 	if s.hasAuthor() {
 		s.author.search(l.block, &s.author.blocks)
-		if s.proof == Proven {
-			s.author.search(l.allow, &s.author.allows)
-		}
+		s.author.search(l.allow, &s.author.allows)
 	}
 	if s.hasList() {
 		s.list.search(l.allow, &s.list.allows)
@@ -203,9 +216,9 @@ func (c *Case) mayBeAllowed(sc *Scope) bool {
 	for _, l := range sc.lists {
 		l = l.now()
 		if s.search(l); s.Listing() == Blocked {
-			return l.allow.mayExcept(&s.path)
+			return l.allow.mayExcept(c, &s.path)
 		}
-		if l.allow.namesSender(c.Peer, anySender) {
+		if l.allow.namesSender(c, anySender) {
 			return true
 		}
 	}
@@ -213,14 +226,14 @@ func (c *Case) mayBeAllowed(sc *Scope) bool {
 }
 
 // mayExcept reports whether an entry of l could be an exception to the blocks that match s.
-func (l *List) mayExcept(s *Sought) bool {
+func (l *List) mayExcept(c *Case, s *Sought) bool {
 	b := s.blocks.all[0] // each needs an exception, so any one will do
 	blocked := s.senderPart(b)
 	if bytes.IndexByte(blocked, '@') >= 0 {
 		return false
 	}
 	suffix := string(blocked)
-	return l.namesSender(s.peer, func(sender string) bool {
+	return l.namesSender(c, func(sender string) bool {
 		return strings.HasSuffix(sender, suffix) && (b.network == anyNetwork || l.networks[sender] != nil)
 	})
 }
@@ -231,15 +244,19 @@ func anySender(string) bool { return true }
 // microseconds. A wrong guess only moves a rejection to the end of data.
 const mostTried = 1000
 
-// namesSender reports whether l has an entry that holds at peer, and has a sender part that fits.
-func (l *List) namesSender(peer netip.Addr, fits func(sender string) bool) bool {
+// namesSender reports whether l has an entry that could hold for c's Awaited author, and has a sender part that fits.
+func (l *List) namesSender(c *Case, fits func(sender string) bool) bool {
 	if l == nil {
 		return false
 	}
-	if len(l.senders)+len(l.networks) > mostTried {
+	peer, senders := c.Peer, l.senders
+	if c.Author.Unvouched {
+		senders = nil
+	}
+	if len(senders)+len(l.networks) > mostTried {
 		return true
 	}
-	for sender := range l.senders {
+	for sender := range senders {
 		if sender != nullKey && fits(sender) {
 			return true
 		}

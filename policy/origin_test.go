@@ -41,6 +41,10 @@ func TestListsMatchFrom(t *testing.T) {
 		{"news@shop.test", "", bulk, "news@shop.test x@other.test", Proven, Unlisted},
 		{"shop.test 192.0.2.0/24", "", bulk, "news@shop.test", Proven, Allowed},
 		{"shop.test", "", "bo@shop.test", "bo@shop.test", Unproven, Allowed},
+		{"shop.test 192.0.2.0/24", "", bulk, "news@shop.test", Unproven, Allowed},
+		{"shop.test 192.0.2.0/24", "", bulk, "news@shop.test", Forged, Allowed},
+		{"shop.test 198.51.100.0/24", "", bulk, "news@shop.test", Unproven, Unlisted},
+		{"shop.test 192.0.2.0/24", "", bulk, "news@shop.test x@other.test", Unproven, Unlisted},
 		// A forgery needs networks, whoever has the reverse-path.
 		{"bank.test", "", "bo@bank.test", "bo@bank.test", Forged, Unlisted},
 		{"service.test", "", bulk, "bo@bank.test", Forged, Unlisted},
@@ -78,6 +82,22 @@ func (p textPeople) OfOrigin(_ Mailbox, o Origin) Personal {
 	s := SeekOrigin(o, nil)
 	p.Compare(Mailbox{}, &s)
 	return Personal{Listing: s.Listing(), Awaits: s.Awaits()}
+}
+
+func TestWithoutSPFOnlyAnEntryForTheNetworkPutsARejectionOff(t *testing.T) {
+	ann := Mailbox{"ann", "y.test"}
+	for entry, want := range map[string]Action{"shop.test": Reject, "shop.test 198.51.100.7": Reject, "shop.test 192.0.2.0/24": Deliver} {
+		inFile, own := site(), site()
+		inFile.Allow, own.People = listOf(t, entry), textPeople{allow: []string{entry}}
+		for i, s := range []*Snapshot{mustNew(t, inFile), mustNew(t, own)} {
+			o := originOf("www@hoster.test", "", Awaited)
+			o.Author.Unvouched = true
+			c := Case{Stage: AtRCPT, Scope: s.Scope(ann), Sender: o.Sender, Peer: o.Peer, Author: o.Author, Personal: s.PersonalFor(ann, o), Findings: []Finding{score("dnsbl.zen", 50)}}
+			if got := s.Decide(&c).Action; got != want {
+				t.Errorf("%s in list %d: %s", entry, i, got)
+			}
+		}
+	}
 }
 
 func TestRejectionWaitsForTheAuthor(t *testing.T) {

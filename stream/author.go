@@ -9,12 +9,12 @@ import (
 	"sluice/policy"
 )
 
-// Lists are compared with From as well, and an allow entry counts only if From is proven. The proof
-// comes last, so the earlier decisions hope for it, and the last one settles:
+// Lists are compared with From as well, and an allow entry without networks counts only if From is proven.
+// The proof comes last, so the earlier decisions hope for it, and the last one settles:
 //
 //	at RCPT     a rejection that an allow entry could prevent is put off, if SPF passes: mail of
-//	            bulk services has that, and that of hijacked computers seldom. It is decided again,
-//	            from the same findings, when From is known.
+//	            bulk services has that, and that of hijacked computers seldom. An entry for the client's
+//	            network needs no SPF. It is decided again, from the same findings, when From is known.
 //	at window   a signature is taken to be good, and the message not to be forged. If that was wrong
 //	            and it should have been tagged, it is deferred once, as for any late tag (mark.go).
 //	at the end  package sender has the answer.
@@ -130,9 +130,10 @@ func (a *authorship) fill(c *policy.Case) {
 // putOff returns what policy decides about a recipient whom it has rejected in the Case c, if the
 // author is awaited. ok is false if the rejection stands.
 func (tx *transaction) putOff(a *ask, c policy.Case) (d policy.Disposition, ok bool) {
-	if !tx.session.isIncoming() || !AwaitsAuthor(tx.run) {
+	if !tx.session.isIncoming() {
 		return d, false
 	}
+	c.Author.Unvouched = !AwaitsAuthor(tx.run)
 	tx.awaitAuthor(a, &c)
 	if d = tx.decideCase(&c); d.Refuses() {
 		return d, false

@@ -100,8 +100,8 @@ func (s *Scanner) judge(c *scanClass, content []byte) scanOutcome {
 	own := slices.Concat(run.Recipients(ctx, to)...)
 	early := slices.Concat(run.Early(), own)
 	before := s.decide(c, policy.AtRCPT, policy.Origin{}, early, nil)
-	awaited := policy.Origin{Author: policy.Author{Proof: policy.Awaited}}
-	putOff := before.disposition.Refuses() && stream.AwaitsAuthor(run) && !s.decide(c, policy.AtRCPT, awaited, early, nil).disposition.Refuses()
+	awaited := policy.Origin{Author: policy.Author{Proof: policy.Awaited, Unvouched: !stream.AwaitsAuthor(run)}}
+	putOff := before.disposition.Refuses() && !s.decide(c, policy.AtRCPT, awaited, early, nil).disposition.Refuses()
 	run.Open(to)
 	var liner wire.Liner
 	liner.Scan(content, true)
