@@ -14,6 +14,7 @@ import (
 
 func TestRemedyWorksOrIsNotOffered(t *testing.T) {
 	const token = "b-8f3a9c01de22@mailer.test"
+	const fromNetwork = "[{ann@school.test allow bill@power.test 198.51.100.0/24} {school.test allow bill@power.test 198.51.100.0/24}]"
 	w := newWorld(t)
 	help := w.as("operator", "")
 	for i, c := range []struct {
@@ -23,17 +24,18 @@ func TestRemedyWorksOrIsNotOffered(t *testing.T) {
 		want         string
 	}{
 		{token, "bill@power.test", policy.Proven, "", "[{ann@school.test allow bill@power.test} {school.test allow bill@power.test}]"},
-		{token, "bill@power.test", policy.Unproven, "", "[]"},
+		{token, "bill@power.test", policy.Unproven, "", fromNetwork},
 		{token, "", policy.Unproven, "", "[]"},
-		{"bill@power.test", "bill@power.test", policy.Forged, "", "[]"},
+		{"bill@power.test", "bill@power.test", policy.Forged, "", fromNetwork},
 		{"", "", policy.Unproven, "", "[{ann@school.test allow <> 198.51.100.24} {school.test allow <> 198.51.100.24}]"},
 		// A mailbox's block comes before the lists of its domain.
 		{token, "bill@power.test", policy.Proven, "mailbox", "[{ann@school.test allow bill@power.test}]"},
-		{"bounce@power.test", "bill@power.test", policy.Unproven, "mailbox", "[]"},
+		{"bounce@power.test", "bill@power.test", policy.Unproven, "mailbox", "[{ann@school.test allow bill@power.test 198.51.100.0/24}]"},
 	} {
 		o := outcome(time.Minute, fmt.Sprintf("4F4HGT0NQ0Y70.%d", i+1), "rejected", c.path, "ann@school.test")
 		o.Author, o.Proof, o.Rule, o.Threshold = c.author, c.proof, "learned.score", 15
 		if c.blockedAt != "" {
+			help.send("POST", "/lists/ann@school.test", `{"add":{"block":["bill@power.test"]}}`)
 			o.Rule, o.Threshold, o.Findings = policy.RuleBlock, 0, []tracking.Finding{{Module: "list", Rule: policy.RuleBlock, Detail: c.blockedAt}}
 		}
 		w.ring.Add(o)

@@ -2,9 +2,11 @@ package maillog
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 	"unsafe"
 
+	"sluice/internal/filter/llm"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -67,6 +69,11 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 			about[len(findings)] = places
 		}
 		findings = append(findings, findingOf(f, hashed))
+	}
+	for _, v := range rec.Engines { // its silence is no finding for policy, but staff ask why it let a message pass
+		if v.Name == llm.Name && !slices.Contains(llm.Words, llm.Word(v.Result)) {
+			findings = append(findings, tracking.Finding{Module: llm.Name, Rule: "llm.failed", Detail: v.Detail})
+		}
 	}
 	s.outcome = tracking.Outcome{
 		ID: rec.ID, Session: rec.Session, Time: rec.Time,

@@ -86,7 +86,7 @@ type commands struct {
 	} `cmd:"" help:"Look at what people changed in the console."`
 	Report  reportCommand   `cmd:"" help:"Say of messages that they are spam, or that they are not, on all pods."`
 	Reports reportsCommands `cmd:"" help:"List reports, and undo them."`
-	Explain explainCommand  `cmd:"" help:"Print what is known of an IP address or a domain that sends mail, or what a rule means and what helps."`
+	Explain explainCommand  `cmd:"" help:"Print what is known of an IP address or a domain that sends mail, what a rule means, or what lets a stopped message through."`
 	Forget  forgetCommand   `cmd:"" help:"Have an IP address or a domain begin anew: its reputation is forgotten on all pods."`
 	Cluster struct {
 		Status statusCommand `cmd:"" help:"Print which pods there are, as the running process sees them."`

@@ -152,7 +152,7 @@ func (c *listShowCommand) Run(a *app) error {
 }
 
 type explainCommand struct {
-	Sender string `arg:"" name:"subject" help:"IP address, domain, or the name of a rule."`
+	Sender string `arg:"" name:"subject" help:"IP address, domain, the name of a rule, or the id of a message."`
 	JSON   bool   `help:"Print a JSON object."`
 	adminFlags
 }
@@ -163,9 +163,16 @@ func (c *explainCommand) Run(a *app) error {
 	}
 	var e struct {
 		daemon.SenderFacts
+		daemon.MessageStory
 		daemon.RuleStory // only the running process knows the rules of other people's modules
 	}
 	return c.query(a, "/-/explain", url.Values{"subject": {c.Sender}}, c.JSON, &e, func(out *tabwriter.Writer) {
+		if e.ID != "" {
+			for _, one := range e.Notes {
+				fmt.Fprintln(out, strings.TrimSuffix(one.To+": "+one.Write, ": "))
+			}
+			return
+		}
 		if e.Rule != "" {
 			_ = printStory(a, &e.RuleStory, false) // it fails only for JSON
 			return

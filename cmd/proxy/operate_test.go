@@ -50,9 +50,18 @@ func TestExplain(t *testing.T) {
 		"2.0.0.127.zen.test. A 127.0.0.2", "7.2.0.192.zen.test. A 127.0.0.10", "spam.test.dbl.test. A 127.0.1.2",
 		"7.2.0.192.in-addr.arpa. PTR mail.spam.test.", "mail.spam.test. A 192.0.2.7")
 	address, admin := smtptest.FreeAddr(t), smtptest.FreeAddr(t)
-	file := configFor(t, address, admin, fmt.Sprintf("dns: {servers: [%q]}\nauth: {enabled: false}\ndns_lists:\n"+
+	file := configFor(t, address, admin, fmt.Sprintf("dns: {servers: [%q]}\nauth: {enabled: false}\nblock: [blocked.test]\ndns_lists:\n"+
 		"  - {name: zen, zone: zen.test, codes: {\"127.0.0.10\": 4}}\n  - {name: dbl, zone: dbl.test, ask: [from, links], score: 5}\n", names.Addr))
 	pods := startPods(t, []string{file})
+	client := smtptest.Dial(t, address)
+	client.Hello()
+	client.Do("MAIL FROM:<a@blocked.test>")
+	id := regexp.MustCompile(`\w{13}\.1`).FindString(client.Do("RCPT TO:<b@y.test>"))
+	client.Quit()
+	smtptest.Await(t, patience, "the entry that has stopped "+id, func() bool {
+		_, out, _ := command(t, "", "explain", id, "--admin", admin)
+		return strings.Contains(out, "It is blocked for b@y.test by the entry blocked.test (top level).")
+	})
 	for _, c := range []struct {
 		args []string
 		want string
@@ -63,6 +72,7 @@ func TestExplain(t *testing.T) {
 		{[]string{"explain", "192.0.2.8"}, "nothing is known"},
 		{[]string{"explain", "a@spam.test"}, "write spam.test"},
 		{[]string{"explain", "Pest+1@gmail.com", "--json"}, `{"subject":"pest@gmail.com",`},
+		{[]string{"explain", "4F4HGT0NQ0Y68.1"}, "no message with this id"},
 		{[]string{"explain", "spam"}, "want an IP address or a domain"},
 		{[]string{"forget", "spam.test"}, "forgotten: spam.test"},
 	} {

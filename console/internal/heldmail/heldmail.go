@@ -218,17 +218,18 @@ func (m Mail) ReadOutline(q *web.Call, h quarantine.Held) (*outline.Outline, err
 	return &read, nil
 }
 
-// ListFindings returns the findings that the vault has of a message that getFrom has returned, if it answers.
-func (m Mail) ListFindings(ctx context.Context, h quarantine.Held) (all []tracking.Finding) {
-	if !h.IsStored() {
-		return nil
+// Complete adds to o the sender and the findings of a message that Get has returned, if the vault has them.
+func (m Mail) Complete(ctx context.Context, h quarantine.Held, o *tracking.Outcome) {
+	if o.From = h.Sender; !h.IsStored() {
+		return
 	}
 	e, _ := m.access().Shelves.Get(ctx, h.ID)
+	o.Peer, o.Author, o.List, o.Unvouched = e.Card.Client.Addr.Addr(), e.Card.Author, e.Card.List, e.Card.Unvouched
+	o.Proof = map[string]policy.Proof{"proven": policy.Proven, "forged": policy.Forged}[e.Card.Proof]
 	for _, f := range e.Card.Findings {
 		f.File = "" // it is of the content, whose reading needs a record
-		all = append(all, tracking.Finding(f))
+		o.Findings = append(o.Findings, tracking.Finding(f))
 	}
-	return all
 }
 
 // MayDownload reports whether the person may have a message as a file, which is as good as its release.

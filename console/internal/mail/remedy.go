@@ -6,125 +6,97 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/ruleset"
+	"sluice/internal/ui/remedy"
 	"sluice/policy"
+	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/tracking"
 )
 
-// remedies returns the entries that would let this sender's next message pass and that p may add:
-// first those for its recipients, then those for their domains.
+// remedies returns the entries that would let a stopped message pass and that p may add.
 func (c *Pages) remedies(p *web.Person, o *tracking.Outcome) []Remedy {
-	if !helpsToAllow(o) {
+	if !remedy.IsStopped(o) {
 		return []Remedy{}
 	}
-	return c.listRemedies(p, o, settings.Allow, c.entryFor(o))
+	return c.offer(p, o, settings.Allow, c.entriesFor(p, o)...)
 }
 
-// listRemedies is remedies for any entry on either list, also for a message that needs none.
-func (c *Pages) listRemedies(p *web.Person, o *tracking.Outcome, list, entry string) []Remedy {
+func (c *Pages) entriesFor(p *web.Person, o *tracking.Outcome) []string {
+	return c.site.Adviser().Entries(o, c.isStaffFor(p, o))
+}
+
+func (c *Pages) isStaffFor(p *web.Person, o *tracking.Outcome) bool {
+	return p.All || slices.ContainsFunc(o.To, func(to tracking.Recipient) bool { return c.rights.Over(p, to.Address) >= web.Helpdesk })
+}
+
+// offer returns the first of some entries that works, for each owner to whose list p may add it: the recipients, and then
+// their domains. list may be the exceptions for file types.
+func (c *Pages) offer(p *web.Person, o *tracking.Outcome, list string, entries ...string) []Remedy {
+	cases := slices.DeleteFunc(c.site.Adviser().Cases(o), func(one remedy.Case) bool {
+		return list == settings.Allow && remedy.IsStopped(o) && len(one.Obstacles()) > 0 || list == ruleset.Exception && !one.WouldPassWithout(web.FileTypeRule)
+	})
 	all := []Remedy{}
-	if entry == "" || o.IsOutgoing() { // no list applies to outgoing mail
-		return all
-	}
-	var owners []string
-	forMailbox, forDomain := true, true
-	if list == settings.Allow {
-		forMailbox, forDomain = outranksBlock(o, entry)
-	}
-	for _, to := range o.To {
-		if forMailbox {
-			owners = append(owners, tracking.QuoteAddress(to.Address))
+	for _, entry := range entries {
+		for i, one := range slices.Concat(cases, cases) {
+			r := Remedy{one.Mailbox, list, entry}
+			if i >= len(cases) {
+				r.Owner = policy.DomainOf(r.Owner)
+			}
+			if entry != "" && !slices.Contains(all, r) && c.rights.MaySet(p, r.Owner, list) && (list != settings.Allow || one.WouldAllow(r.Owner, entry)) {
+				all = append(all, r)
+			}
 		}
-	}
-	for _, to := range o.To {
-		if forDomain {
-			owners = append(owners, policy.DomainOf(to.Address))
-		}
-	}
-	for _, owner := range owners {
-		r := Remedy{owner, list, entry}
-		if !slices.Contains(all, r) && c.rights.MaySet(p, owner, list) {
-			all = append(all, r)
+		if len(all) > 0 {
+			break
 		}
 	}
 	return all
 }
 
-// FileRemedies returns the exceptions that would let the file pass that has stopped a message, and that the reader may
-// add: first those for its recipients, then those for their domains.
-func (v *view) FileRemedies(s *story) (all []Remedy) {
-	o := s.Outcome
-	if o.IsOutgoing() || o.Rule != web.FileTypeRule || s.Shown() != tracking.Refused {
+// FileRemedies returns the exceptions that would let the file pass that has stopped a message, and that the reader may add.
+func (v *view) FileRemedies(s *story) []Remedy {
+	if s.Outcome.Rule != web.FileTypeRule || s.Shown() != tracking.Refused {
 		return nil
 	}
-	var mailboxes, domains []string
-	for _, to := range o.To {
-		mailboxes, domains = append(mailboxes, tracking.QuoteAddress(to.Address)), append(domains, policy.DomainOf(to.Address))
+	return v.pages.offer(v.Call.Who, s.Outcome, ruleset.Exception, v.pages.entriesFor(v.Call.Who, s.Outcome)...)
+}
+
+// mostListNotes is how many sentences ExplainLists returns: 5, as a message may have hundreds of recipients.
+const mostListNotes = 5
+
+// ExplainLists says why entries did not count for a message, or would not.
+func (v *view) ExplainLists(s *story) (all []remedy.Sentence) {
+	if !remedy.IsStopped(s.Outcome) {
+		return nil
 	}
-	entry := v.pages.entryFor(o)
-	for _, owner := range append(mailboxes, domains...) {
-		r := Remedy{Owner: owner, Entry: entry}
-		if entry != "" && !slices.Contains(all, r) && v.pages.rights.MaySet(v.Call.Who, owner, ruleset.Exception) {
-			all = append(all, r)
+	for _, one := range v.pages.site.Adviser().Cases(s.Outcome) {
+		role := v.pages.rights.Over(v.Call.Who, one.Mailbox) // an alias may lead to another tenant
+		for _, said := range one.Explain(role >= web.Helpdesk) {
+			if role != web.Nobody && len(all) < mostListNotes && !slices.Contains(all, said) {
+				all = append(all, said)
+			}
 		}
 	}
 	return all
 }
 
-// entryFor returns the allow entry for the sender of a message, or "" if none would work.
-func (c *Pages) entryFor(o *tracking.Outcome) string {
-	if o.IsHashed() {
-		return ""
-	}
-	entry := o.Origin().AllowEntry(c.site.IsShared)
-	if entry == "" && o.From == "" && o.Proof != policy.Forged { // anybody can use the null sender, so only from this server
-		entry = "<> " + o.Peer.String()
-	}
-	if _, err := policy.NormalEntry(entry); err != nil {
-		return ""
-	}
-	return entry
+// Warning says who else could use the entry, or is "".
+func (r Remedy) Warning() string { return remedy.Warn(r.Entry) }
+
+// isMistake reports whether the answer to the sender takes the blame. One that fails its own DMARC is told how to mend that.
+func (s *story) isMistake() bool {
+	return len(s.Remedies) > 0 && (s.Outcome.Proof != policy.Forged || s.Saved != nil)
 }
 
-// outranksBlock reports whether an allow entry of a mailbox, and one of a domain, would count
-// against the block entry that has refused a message, if one has. In the same lists it has to name the
-// address that may be blocked.
-func outranksBlock(o *tracking.Outcome, entry string) (forMailbox, forDomain bool) {
-	i := slices.IndexFunc(o.Findings, func(f tracking.Finding) bool { return f.Rule == policy.RuleBlock })
-	if o.Rule != policy.RuleBlock || i < 0 {
-		return true, true
-	}
-	names := entry == tracking.QuoteAddress(cmp.Or(o.Author, o.From)) || entry == o.List || o.From == "" && o.Author == ""
-	switch o.Findings[i].Detail {
-	case "mailbox":
-		return names, false
-	case "group":
-		return true, false
-	case "domain":
-		return true, names
-	}
-	return true, true
+// StoryOf returns as much of a held message's story as tells of its sender.
+func (v *view) StoryOf(h quarantine.Held) *story {
+	row := v.pages.rowOfHeld(h)
+	v.pages.completeHeld(v.Call, row)
+	return &story{Message: row.Message, Outcome: row.outcome}
 }
 
-// helpsToAllow reports whether the outcome, or the forecast, depended on the sender or the score: only
-// then does it help to allow the sender.
-func helpsToAllow(o *tracking.Outcome) bool {
-	return !hasPassed(o) && o.Rule != "" && (o.Threshold > 0 || tracking.Explain(o.Rule).AboutSender)
-}
-
-// hasPassed reports whether a message was delivered as it came, and would have been without shadow mode.
-func hasPassed(o *tracking.Outcome) bool {
-	would, _ := o.Would()
-	return o.Ending() == tracking.Delivered && would == ""
-}
+// WhoSent says who has sent the message.
+func (s *story) WhoSent() remedy.Sentence { return remedy.DescribeSender(s.Outcome) }
 
 // Sender returns the address that people know the sender by: that in From, or else the reverse-path.
 func (m Message) Sender() string { return cmp.Or(m.Author, m.From) }
-
-// Remedied returns whom the remedies allow.
-func (s *story) Remedied() string {
-	if entry := s.Remedies[0].Entry; entry[0] != '<' {
-		return web.Plain(entry)
-	}
-	return "notices from this server"
-}

@@ -8,8 +8,10 @@ import (
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
+	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/settings"
+	"sluice/tracking"
 )
 
 // A review judges many messages, or puts their senders on a list. Each message has the checks of its own story.
@@ -163,23 +165,35 @@ func (c *Pages) putOnList(q *web.Call, in reviewRequest, row *tableRow) ([]Remed
 // proposeEntries returns the entries for a row's sender that p may add to a list, and what to say if there is none.
 // With ofList the sender is the row's mailing list.
 func (c *Pages) proposeEntries(p *web.Person, list string, row *tableRow, ofList bool) (_ []Remedy, none error) {
-	var allow, block string
 	o := row.outcome
+	allow, block := c.entriesFor(p, o), o.Origin().BlockEntry(c.site.IsShared)
 	if row.held != nil {
-		allow, block = c.held.MailFor(p).Entries(*row.held)
-	} else if !o.IsHashed() {
-		allow, block = c.entryFor(o), o.Origin().BlockEntry(c.site.IsShared)
+		if _, block = c.held.MailFor(p).Entries(*row.held); row.held.IsStray() {
+			allow = nil
+		}
 	}
-	if ofList && (row.held != nil || !o.IsHashed()) {
-		allow, block = row.MailingList, row.MailingList
+	if ofList {
+		o = new(*o)
+		o.Author = "" // the others' posts are meant too, so this author may stay blocked
+		allow, block = []string{row.MailingList}, row.MailingList
 	}
 	switch {
 	case list == settings.Block:
-		return c.listRemedies(p, o, list, block), errNoBlockEntry
-	case row.held == nil && !hasPassed(o) && !helpsToAllow(o), row.held != nil && row.held.ByRule:
+		return c.offer(p, o, list, block), errNoBlockEntry
+	case o.Rule == "" && o.Ending() != tracking.Delivered:
 		return nil, errAllowUseless
+	case remedy.IsStopped(o) && slices.ContainsFunc(c.site.Adviser().Cases(o), func(one remedy.Case) bool { return len(one.Obstacles()) > 0 }):
+		return c.offer(p, o, list, allow...), errAllowUseless
 	}
-	return c.listRemedies(p, o, list, allow), errNoAllowEntry
+	return c.offer(p, o, list, allow...), errNoAllowEntry
+}
+
+// AllowWarning says who else could use the allow entry for the sender of a row. It is "" if that has no network.
+func (v *view) AllowWarning(p *panel) string {
+	if all, _ := v.pages.proposeEntries(v.Call.Who, settings.Allow, p.tableRow, false); len(all) > 0 {
+		return all[0].Warning()
+	}
+	return ""
 }
 
 // MayList reports whether the reader can put the sender of a row on a list.

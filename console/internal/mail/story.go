@@ -66,7 +66,7 @@ func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) *story {
 	}
 	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
 	if !o.IsOutgoing() {
-		s.Answer = c.AnswerFor(o, len(s.Remedies) > 0)
+		s.Answer = c.AnswerFor(o, s.isMistake())
 	}
 	s.Causes, s.Report = c.reports.ShowCauses(q.Who, o), c.offerReport(q, o)
 	if !q.JSON {
@@ -100,7 +100,8 @@ func (c *Pages) findListed(p *web.Person, o *tracking.Outcome, f tracking.Findin
 		return ""
 	}
 	for _, to := range o.To {
-		entry := c.site.FindEntry(tracking.QuoteAddress(to.Address), o.Origin(), f.Rule, f.Detail)
+		mailbox, _ := policy.ParseMailbox(tracking.QuoteAddress(to.Address)) // an invalid one has no entries of its own
+		entry := c.site.Adviser().Policy.FindEntry(mailbox, o.Origin(), f.Rule, f.Detail)
 		if entry != "" && (f.Detail == "mailbox" || c.rights.Over(p, to.Address) >= web.Helpdesk) {
 			return web.Plain(entry)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
+	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/tracking"
@@ -127,8 +128,9 @@ type authResult struct{ Method, Result, Domain, Class string }
 // Authentication returns the results of SPF, DKIM and DMARC that are known.
 func (s *story) Authentication() (all []authResult) {
 	o := s.Outcome
-	for _, r := range []authResult{{Method: "SPF", Result: o.Auth.SPF}, {Method: "DKIM", Result: o.Auth.DKIM, Domain: web.Plain(o.Auth.DKIMDomain)}, {Method: "DMARC", Result: o.Auth.DMARC}} {
-		if r.Class = map[string]string{"pass": "pass", "fail": "bad", "softfail": "soon", "permerror": "soon"}[r.Result]; r.Result != "" {
+	classes := map[string]string{"pass": "pass", "fail": "bad", "softfail": "soon", "permerror": "soon"}
+	for _, r := range []authResult{{"SPF", o.Auth.SPF, remedy.SPFDomain(o), ""}, {"DKIM", o.Auth.DKIM, o.Auth.DKIMDomain, ""}, {"DMARC", o.Auth.DMARC, policy.DomainOf(o.Author), ""}} {
+		if r.Class, r.Domain = classes[r.Result], web.Plain(r.Domain); r.Result != "" {
 			all = append(all, r)
 		}
 	}

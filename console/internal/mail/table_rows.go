@@ -8,6 +8,7 @@ import (
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/language"
+	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/stream/wire"
 	"sluice/tracking"
@@ -32,6 +33,9 @@ func (c *Pages) rowOfHeld(h quarantine.Held) *tableRow {
 	}
 	if o.Tenant, _ = c.setup.TenantOf(h.Rcpt); h.Where == quarantine.AtSender {
 		o.Verdict, o.Hold = "held", h.ID
+	}
+	if o.To[0].Weight.Action = policy.Quarantine; h.ByRule {
+		o.To[0].Weight.Least = policy.Quarantine
 	}
 	row := &tableRow{Message: MessageOf(o), Key: h.ID + " " + h.Rcpt, held: &h}
 	row.From, row.Author, row.To[0].Address = web.Plain(h.Sender), web.Plain(h.From), h.Rcpt
@@ -65,18 +69,24 @@ func (c *Pages) findRow(q *web.Call, key string) (row *tableRow, _ error) {
 	return row, nil
 }
 
-// completeHeld adds to the row of a held message what the history knows, or else the vault's findings.
+// completeHeld adds to the row of a held message what the history knows, or else the vault.
 func (c *Pages) completeHeld(q *web.Call, row *tableRow) {
 	o := row.outcome
 	found, _ := c.Mail.Search(q.Context(), tracking.Query{ // the row is true without it
 		Owners: c.rights.OwnersOf(q.Who), IDs: []string{o.ID}, Since: o.Time.Add(-storyReach), Until: o.Time.Add(storyReach), Limit: 1,
 	})
-	if len(found.Mail) == 0 || found.Mail[0].ID != o.ID {
-		o.Findings = c.held.MailFor(q.Who).ListFindings(q.Context(), *row.held)
+	isKnown := len(found.Mail) > 0 && found.Mail[0].ID == o.ID
+	if !isKnown || found.Mail[0].IsHashed() {
+		c.held.MailFor(q.Who).Complete(q.Context(), *row.held, o)
+	}
+	if !isKnown {
 		return
 	}
 	known := &found.Mail[0]
 	o.Findings, o.Auth, o.Peer, o.Pod = known.Findings, known.Auth, known.Peer, known.Pod
+	if o.Helo = known.Helo; !known.IsHashed() {
+		o.From, o.Author, o.Proof, o.List, o.Unvouched = known.From, known.Author, known.Proof, known.List, known.Unvouched
+	}
 	if known.Ending() == tracking.Held { // else it is another recipient's
 		o.Threshold = known.Threshold
 	}

@@ -208,5 +208,5 @@ type answerText struct {
 // AnswerTo returns the answer to a story's sender, in the language that the reader has chosen for it.
 func (v *view) AnswerTo(s *story) answerText {
 	l := v.answerLanguage()
-	return answerText{l.Code, l.Text("Your message"), v.pages.answerIn(l, s.Outcome, len(s.Remedies) > 0), v.LinkLanguages("answer", l)}
+	return answerText{l.Code, l.Text("Your message"), v.pages.answerIn(l, s.Outcome, s.isMistake()), v.LinkLanguages("answer", l)}
 }

@@ -131,7 +131,7 @@ func (c *Pages) changeLists(q *web.Call) (any, error) {
 		return page, err
 	}
 	page.Intake, page.Pasted = read, read.faultyText()
-	page.Saved = c.gate.Saved(q, web.NoteOfLists(owner, in.Add, in.Remove))
+	page.Saved = c.gate.NoteOfTyped(q, owner, in.Add, in.Remove)
 	return page, nil
 }
 
@@ -254,7 +254,7 @@ func (c *Pages) importSenders(q *web.Call, owner string) (any, error) {
 				return nil, err
 			}
 			next := c.listsOf(q.Who, owner)
-			if next.Saved = c.gate.Saved(q, web.NoteOfLists(owner, in.Add, in.Remove)); len(page.New) > maxUndone {
+			if next.Saved = c.gate.NoteOfTyped(q, owner, in.Add, in.Remove); len(page.New) > maxUndone {
 				next.Saved.Undo = nil
 			}
 			return next, nil

@@ -21,6 +21,7 @@ import (
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/lesson"
+	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -134,7 +135,15 @@ func (plainSite) LevelsOf(string) []string                 { return nil }
 func (plainSite) FindBanned(_, _, _ string) (string, bool) { return "", false }
 func (plainSite) DoubtLink(_, _ string) string             { return "" }
 
-func (plainSite) FindEntry(string, policy.Origin, string, string) string { return "" }
+// Adviser knows no settings but the mailboxes' own lists.
+func (s plainSite) Adviser() remedy.Adviser {
+	var known policy.Settings
+	if book, has := s.conf.Book.(interface{ People() policy.People }); has {
+		known.People = book.People()
+	}
+	p, _ := policy.New(known) // they cannot be wrong
+	return remedy.Adviser{Policy: p, Records: s.conf.Book.Of, IsShared: quarantine.SharedBy(s.conf.Site)}
+}
 
 func (plainSite) OwnLevel(string) *policy.Level       { return &policy.Level{} }
 func (plainSite) WrittenRules(string) ruleset.Written { return ruleset.Written{} }

@@ -1,17 +1,23 @@
 package web
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"sluice/internal/ui/remedy"
+	"sluice/policy"
 	"sluice/settings"
+	"sluice/tracking"
 )
 
 // A Note is shown at the top of a page and says what has just happened.
 type Note struct {
 	Class      string // "bad", "soon", "waiting" or "refused"; "": success
 	Head, Text string
+	Mail       string   // the id of a message that it is about, or ""
 	Undo       *undoing // the change of lists that undoes it; nil: it cannot be undone
 }
 
@@ -70,6 +76,12 @@ func NoteOfLists(owner string, add, remove Listing) Note {
 	switch {
 	case len(add.Allow) > 0:
 		n.Text = mailFrom(add.Allow) + " is now accepted."
+		if warning := remedy.Warn(add.Allow[0]); warning != "" && len(add.Allow) == 1 {
+			sender, _ := remedy.Split(add.Allow[0])
+			n.Text = mailFrom([]string{sender}) + " is now accepted from that network. " + warning
+		} else if slices.ContainsFunc(add.Allow, func(entry string) bool { return remedy.Warn(entry) != "" }) {
+			n.Text += " An entry with a network can be used by anybody who sends from there."
+		}
 	case len(add.Block) > 0:
 		n.Text = mailFrom(add.Block) + " is now refused."
 	case len(remove.Allow)+len(remove.Block) > 0:
@@ -78,4 +90,33 @@ func NoteOfLists(owner string, add, remove Listing) Note {
 		return Note{Head: "Nothing to change", Text: "Write an address or a domain first."}
 	}
 	return n
+}
+
+// NoteOfTyped is NoteOfLists for entries that no message's page has proposed. A single allow entry is tried on its
+// sender's latest stopped message of the week.
+func (c *Gate) NoteOfTyped(q *Call, owner string, add, remove Listing) *Note {
+	n := NoteOfLists(owner, add, remove)
+	if slices.ContainsFunc(add.Allow, func(entry string) bool { return remedy.Warn(entry) == "" }) {
+		n.Text += " Mail that may be forged is still checked, unless the entry names its network."
+	}
+	if len(add.Allow) != 1 || q.JSON {
+		return c.Saved(q, n)
+	}
+	ctx, cancel := context.WithTimeout(q.Context(), time.Second)
+	defer cancel()
+	sender, _ := remedy.Split(add.Allow[0])
+	found, _ := c.conf.Mail.Search(ctx, tracking.Query{Owners: c.rights.OwnersOf(q.Who), From: sender, Since: c.setup.Now().AddDate(0, 0, -7), Limit: 20}) // the note is true without it
+	adviser := c.site.Adviser()
+	for _, o := range found.Mail {
+		for _, one := range adviser.Cases(&o) {
+			if !remedy.IsStopped(&o) || !slices.Contains(adviser.Policy.LevelsOf(one.Mailbox), owner) {
+				continue
+			}
+			if one.Listing() != policy.Allowed && !one.WouldAllow(owner, add.Allow[0]) || len(one.Obstacles()) > 0 {
+				n.Class, n.Mail, n.Text = "soon", o.ID, "This entry would not have let the sender’s last stopped message through."
+			}
+			return c.Saved(q, n)
+		}
+	}
+	return c.Saved(q, n)
 }

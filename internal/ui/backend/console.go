@@ -15,6 +15,7 @@ import (
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/lesson"
+	"sluice/internal/ui/remedy"
 	"sluice/policy"
 )
 
@@ -111,8 +112,8 @@ type OwnPolicy interface {
 	WrittenRules(owner string) ruleset.Written
 	// FindBanned returns the word or link that a finding about a recipient stands for, or "".
 	FindBanned(to, rule, detail string) (entry string, isTopLevel bool)
-	// FindEntry is that of policy.Snapshot.
-	FindEntry(to string, o policy.Origin, rule, level string) string
+	// Adviser says what would let a message through.
+	Adviser() remedy.Adviser
 	// DoubtLink returns why banning a host may refuse much good mail of a tenant, or "".
 	DoubtLink(tenant, host string) string
 }

@@ -135,7 +135,7 @@ func TestNoTextIsMissing(t *testing.T) {
 // A text is in use if the code has all its words. Code puts some texts together, so they are looked for in parts.
 func TestNoTextIsUnused(t *testing.T) {
 	var code strings.Builder
-	for _, source := range readAll(t, "console/internal/*/*.go", "console/internal/*/pages/*", "quarantine/*", "tracking/*.go", "internal/ui/account/*.go", "internal/filter/catalog/reasons.go", "settings/check.go", "internal/parse/banlist/*.go") {
+	for _, source := range readAll(t, "console/internal/*/*.go", "console/internal/*/pages/*", "quarantine/*", "tracking/*.go", "internal/ui/account/*.go", "internal/ui/remedy/words.go", "internal/filter/catalog/reasons.go", "settings/check.go", "internal/parse/banlist/*.go") {
 		code.WriteString(strings.ToLower(source))
 	}
 	joints := regexp.MustCompile(`\{\w+\}( messages| senders| people)?|^would have been |: |[“”]`)

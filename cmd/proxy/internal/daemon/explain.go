@@ -7,6 +7,8 @@ import (
 	"math"
 	"net/http"
 	"net/netip"
+	"regexp"
+	"slices"
 	"strings"
 
 	"sluice/cmd/proxy/internal/site"
@@ -17,6 +19,8 @@ import (
 	"sluice/internal/filter/sender"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/audit"
+	"sluice/policy"
+	"sluice/tracking"
 )
 
 // SenderFacts are all facts about a sender.
@@ -45,6 +49,7 @@ type senders struct {
 	site *site.Site
 	pod  *pod
 	dns  *dns.Resolver
+	mail *tracking.Log
 }
 
 var errNoSender = errors.New("want an IP address or a domain")
@@ -105,7 +110,21 @@ func (s senders) standing(sender string) standing {
 	return standing{short(has.Good), short(has.Bad), short(has.Unknown), has.Score}
 }
 
+// messageID matches the id of a transaction. No domain ends in a number.
+var messageID = regexp.MustCompile(`^[0-9A-Za-z]{13}\.\d+$`)
+
 func (s senders) serveExplain(w http.ResponseWriter, r *http.Request) {
+	if id := r.URL.Query().Get("subject"); messageID.MatchString(id) {
+		switch o, pods := s.mail.Get(r.Context(), strings.ToUpper(id), policy.Everybody); {
+		case o != nil:
+			answerJSON(w, tellMessage(s.site.Adviser(), o))
+		case slices.ContainsFunc(pods, func(p tracking.Pod) bool { return !p.OK }):
+			answer(w, http.StatusServiceUnavailable, "no message with this id was found, but a pod or store did not answer")
+		default:
+			answer(w, http.StatusNotFound, "the history has no message with this id")
+		}
+		return
+	}
 	if rule, ok := s.site.State().Chains.Plugins.Rule(r.URL.Query().Get("subject")); ok {
 		answerJSON(w, storyAmong([]filter.Rule{rule}, rule.Name))
 		return

@@ -109,7 +109,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 
 	p.server, p.certificates, p.held, p.console = server, certificates, held, pages
 	p.modules, p.linkLists, p.shelving, p.guard = modules, linkLists, shelving, guard
-	p.stores, p.reports, p.lists, p.teacher, p.senders = storeStatus, reporting, lists, teacher, senders{here, pod, resolver}
+	p.stores, p.reports, p.lists, p.teacher, p.senders = storeStatus, reporting, lists, teacher, senders{here, pod, resolver, mail}
 
 	// They are started, reloaded and shown in this order, and stop backwards.
 	p.services = []row{

@@ -10,6 +10,8 @@ import (
 	"sluice/filter"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/outgoing/encryption"
+	"sluice/internal/ui/language"
+	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -45,7 +47,10 @@ func adviseOn(r filter.Rule) (all []advice) {
 		off := set("To turn it off", "off: true")
 		return []advice{{off.To, "outgoing: {" + off.Write + "}"}}
 	default:
-		all = []advice{{"To forgive it for one sender", fmt.Sprintf("allow: [{sender: ADDRESS, rules: [%s]}]", r.Name)}}
+		all = []advice{
+			{"To forgive it for one sender", fmt.Sprintf("allow: [{sender: ADDRESS, rules: [%s]}]", r.Name)},
+			{To: "Unless its From is proven, ADDRESS needs a network: bo@example.org 192.0.2.0/24. For the entry that fits a message, run sluice explain with its id."},
+		}
 	}
 	switch { // points and actions are independent of each other
 	case r.Force == policy.Deliver && r.Class == policy.Plain && r.Score != 0:
@@ -79,6 +84,41 @@ func storyAmong(rules []filter.Rule, name string) (s RuleStory) {
 	s.Plain = tracking.Sentence(e.Why)
 	for _, h := range e.Helps {
 		s.Helps = append(s.Helps, h.Do+". "+h.How)
+	}
+	return s
+}
+
+// A MessageStory says who has sent a message, and what lets it through.
+type MessageStory struct {
+	ID    string   `json:"id"`
+	Notes []advice `json:"notes"`
+}
+
+func tellMessage(a remedy.Adviser, o *tracking.Outcome) MessageStory {
+	s := MessageStory{ID: o.ID}
+	note := func(text, write string) {
+		if one := (advice{text, write}); text != "" && !slices.Contains(s.Notes, one) {
+			s.Notes = append(s.Notes, one)
+		}
+	}
+	note(strings.TrimSuffix("Verdict: "+o.Verdict+", rule "+o.Rule, ", rule "), "")
+	from := remedy.DescribeSender(o)
+	note(language.English.Text(from.Text, from.First), "")
+	if !remedy.IsStopped(o) {
+		return s
+	}
+	entries := a.Entries(o, true)
+	for _, one := range a.Cases(o) {
+		for _, said := range one.Explain(true) {
+			note(language.English.Text(said.Text, said.First, said.Second), "")
+		}
+		switch block, level := one.FindEntry(policy.RuleBlock); {
+		case one.Listing() == policy.Blocked:
+			note("It is blocked for "+one.Mailbox+" by the entry "+block+" ("+level+").", "")
+		case one.Listing() == policy.Unlisted && len(one.Obstacles()) == 0 && len(entries) > 0:
+			note("To let it through, add to the settings of "+one.Mailbox, fmt.Sprintf("allow: [%q]", entries[0]))
+			note(remedy.Warn(entries[0]), "")
+		}
 	}
 	return s
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"sluice/internal/tenant/group"
+	"sluice/internal/ui/remedy"
 	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/quarantine"
@@ -142,13 +143,13 @@ func (s *Site) ListedFor(mailbox string, o policy.Origin) policy.Listing {
 	return s.Policy().ListedFor(to, o)
 }
 
-// FindEntry implements backend.OwnPolicy.
-func (s *Site) FindEntry(mailbox string, o policy.Origin, rule, level string) string {
-	to, err := policy.ParseMailbox(mailbox)
-	if err != nil {
-		return ""
+// Adviser implements backend.OwnPolicy.
+func (s *Site) Adviser() remedy.Adviser {
+	own := map[string]policy.Finding{}
+	for _, r := range s.State().Chains.Plugins.Rules() {
+		own[r.Name] = policy.Finding{Force: r.Force, Class: r.Class}
 	}
-	return s.Policy().FindEntry(to, o, rule, level)
+	return remedy.Adviser{Policy: s.Policy(), Records: s.book.Of, IsShared: s.IsShared, Relays: s.conf().Auth.Exempt, OwnRules: own}
 }
 
 // IsShared implements quarantine.OriginSite.

@@ -1,0 +1,225 @@
+// Package remedy finds the allow entry that would let a recorded message through, or what stands in its way.
+//
+// It puts the message's addresses and findings before the policy in force. It changes nothing, and knows no rights.
+package remedy
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"sluice/internal/filter/catalog"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+// An Adviser answers for one state of the configuration. The first three fields are required.
+type Adviser struct {
+	Policy   *policy.Snapshot
+	Records  func(owner, kind string) []settings.Record // what people have changed
+	IsShared func(domain string) bool                   // anybody can get an address there
+	// Relays pass on everybody's mail, so that their address says nothing about a sender.
+	Relays []netip.Prefix
+	// OwnRules has Force and Class for the rules that the catalog lacks.
+	OwnRules map[string]policy.Finding
+}
+
+// Entries returns the allow entries that name a message's sender, the best first. Only staff get the sender with its
+// network, as that takes an unproven From at its word.
+func (a Adviser) Entries(o *tracking.Outcome, isStaff bool) []string {
+	if o.IsHashed() || o.IsOutgoing() {
+		return nil
+	}
+	all := []string{o.Origin().AllowEntry(a.IsShared)}
+	switch bound := a.bind(o); {
+	case all[0] == "" && o.From == "" && o.Proof != policy.Forged: // anybody can use the null sender, so only from this server
+		all[0] = "<> " + o.Peer.String()
+	case !isStaff || bound == "":
+	case needsNetwork(o):
+		all[0] = bound
+	default:
+		all = append(all, bound)
+	}
+	return slices.DeleteFunc(all, func(entry string) bool { _, err := policy.NormalEntry(entry); return err != nil })
+}
+
+// needsNetwork reports whether the sender's address alone would let forgeries in, or may not match its next message.
+func needsNetwork(o *tracking.Outcome) bool {
+	would, _ := o.Would()
+	switch {
+	case o.Size == 0: // its From may turn out to be forged
+		return o.Ending() == tracking.Refused && o.Rule != policy.RuleBlock
+	case o.Auth == tracking.Auth{}:
+		return false
+	case would == tracking.Refused && o.Auth.SPF != "pass": // without shadow mode, it may end before From is proven
+		return true
+	}
+	return o.Proof != policy.Proven && o.List == ""
+}
+
+// The prefix lengths of a sender's network. Services send from neighbouring addresses, and IPv6 hosts change theirs.
+const networkBits4, networkBits6 = 24, 64
+
+// bind returns the entry for a message's sender from its network, or "".
+func (a Adviser) bind(o *tracking.Outcome) string {
+	from, peer, bits := o.Origin(), o.Peer.Unmap().WithZone(""), networkBits6
+	if peer.Is4() {
+		bits = networkBits4
+	}
+	// A mailing service's envelope would stand for all its customers.
+	sender := policy.Origin{Sender: cmp.Or(from.Author.Address, from.Sender), Author: policy.Author{Address: from.Author.Address}}.AllowEntry(a.IsShared)
+	for _, network := range []netip.Prefix{netip.PrefixFrom(peer, bits).Masked(), netip.PrefixFrom(peer, peer.BitLen())} {
+		if entry, err := policy.NormalEntry(sender + " " + network.String()); err == nil && sender != "" && !slices.ContainsFunc(a.Relays, network.Overlaps) {
+			return entry
+		}
+	}
+	return ""
+}
+
+// Split returns the sender of an entry in normal form, and its networks or "".
+func Split(entry string) (sender, networks string) {
+	_, networks, _ = strings.Cut(policy.DomainOf(entry), " ") // a quoted local part may have blanks
+	return strings.TrimSuffix(entry, " "+networks), networks
+}
+
+// A Case is a message for one of its recipients.
+type Case struct {
+	Mailbox string // whose lists apply
+
+	adviser Adviser
+	outcome *tracking.Outcome
+	place   int // in outcome.To
+	to      policy.Mailbox
+}
+
+// Cases returns one for each recipient. No list applies to outgoing mail, or matches hashed addresses.
+func (a Adviser) Cases(o *tracking.Outcome) (all []Case) {
+	if o.IsHashed() || o.IsOutgoing() {
+		return nil
+	}
+	for i, r := range o.To {
+		if to, err := policy.ParseMailbox(tracking.QuoteAddress(r.Address)); err == nil {
+			all = append(all, Case{string(a.Policy.Person(to).AppendAddress(nil)), a, o, i, to})
+		}
+	}
+	return all
+}
+
+// IsStopped reports whether a rule has stopped or tagged a message, or would have without shadow mode.
+func IsStopped(o *tracking.Outcome) bool {
+	would, _ := o.Would()
+	return o.Rule != "" && (o.Ending() != tracking.Delivered || would != "")
+}
+
+// levels are the names of the lists in findings, the most specific first.
+var levels = []string{"mailbox", "group", "domain", "tenant", "run time", "top level"}
+
+// FindEntry is that of policy.Snapshot, for the first level that has one.
+func (c Case) FindEntry(rule string) (entry, level string) {
+	for _, level := range levels {
+		if entry := c.adviser.Policy.FindEntry(c.to, c.outcome.Origin(), rule, level); entry != "" {
+			return entry, level
+		}
+	}
+	return "", ""
+}
+
+// Listing returns what the lists say about the message now.
+func (c Case) Listing() policy.Listing { return c.adviser.Policy.ListedFor(c.to, c.outcome.Origin()) }
+
+// WouldAllow reports whether the lists allow the message once an entry has moved to the allow list of an owner: the
+// Mailbox, or a level above it.
+func (c Case) WouldAllow(owner, entry string) bool {
+	sought := policy.SeekOrigin(c.outcome.Origin(), nil)
+	sought.Allow([]byte(entry))
+	if c.Listing() == policy.Blocked {
+		if _, level := c.FindEntry(policy.RuleBlock); owner != c.Mailbox && (level == "mailbox" || level == "group") {
+			return false
+		}
+		for _, r := range c.adviser.Records(owner, settings.Block) { // the file's lists come after these
+			if r.Name != entry {
+				sought.Block([]byte(r.Name))
+			}
+		}
+	}
+	return sought.Listing() == policy.Allowed
+}
+
+// Obstacles returns the rules that stop the message even if its sender is allowed.
+func (c Case) Obstacles() []string {
+	replay := c.replay()
+	if e := c.adviser.Policy.Effect(replay, &policy.Finding{Rule: policy.RuleAllow}); e.Off || e.Shadow {
+		return []string{policy.RuleAllow}
+	}
+	replay.Personal.Listing = policy.Allowed
+	return slices.DeleteFunc(c.findStopping(replay), func(rule string) bool { // these are not asked about an allowed sender
+		r := catalog.Find(rule)
+		return r.IsIn(catalog.Lists, catalog.LLM) || r.Class == policy.NewSender
+	})
+}
+
+// WouldPassWithout reports whether the message arrives if its sender is exempt from a rule that gives no points.
+func (c Case) WouldPassWithout(rule string) bool {
+	p, replay := c.adviser.Policy, c.replay()
+	_, quarantine, reject := p.ThresholdsFor(replay)
+	weight := policy.Weight{Exempt: c.Listing() == policy.Allowed}
+	e := p.Effect(replay, &policy.Finding{Rule: policy.RuleForgiven})
+	return !e.Off && !e.Shadow && c.Listing() != policy.Blocked &&
+		weight.Under(policy.Thresholds{Quarantine: &quarantine, Reject: &reject}, c.outcome.To[c.place].Score) == policy.Deliver &&
+		!slices.ContainsFunc(c.findStopping(replay), func(other string) bool { return other != rule })
+}
+
+func (c Case) replay() *policy.Case {
+	p, from := c.adviser.Policy, c.outcome.Origin()
+	return &policy.Case{Scope: p.Scope(c.to), Sender: from.Sender, Peer: from.Peer, Author: from.Author, Personal: p.PersonalFor(c.to, from)}
+}
+
+// findStopping returns the rules among the message's findings whose own action stops it. A tag counts only if that is
+// all that has happened to it.
+func (c Case) findStopping(replay *policy.Case) (rules []string) {
+	o, to := c.outcome, c.outcome.To[c.place]
+	decided := o.Rule
+	if to.Verdict != "" {
+		decided = to.Rule
+	}
+	if o.Threshold > 0 && decided == o.Rule || to.Weight.Action.Over(to.Weight.Least) && !catalog.Find(decided).IsFixed() {
+		decided = "" // it only had the most points
+	}
+	would, _ := o.Would()
+	findings := o.Findings
+	if !slices.ContainsFunc(findings, func(f tracking.Finding) bool { return f.Rule == decided }) {
+		findings = append(slices.Clip(findings), tracking.Finding{Rule: decided})
+	}
+	for i, found := range findings {
+		if places, is := o.About[i]; found.Rule == "" || is && !slices.Contains(places, c.place) || slices.Contains(rules, found.Rule) {
+			continue
+		}
+		f := c.restore(found, found.Rule == decided)
+		e := c.adviser.Policy.Effect(replay, &f)
+		if (!e.Shadow || found.Rule == decided) && (e.Action.Over(policy.Divert) || e.Action == policy.Tag && cmp.Or(would, o.Ending()) == tracking.Marked) {
+			rules = append(rules, found.Rule)
+		}
+	}
+	return rules
+}
+
+// restore returns a finding as policy had it. The history has no Force and Class, and some modules depart from their rule's.
+func (c Case) restore(found tracking.Finding, hasDecided bool) policy.Finding {
+	r, weight := catalog.Find(found.Rule), c.outcome.To[c.place].Weight
+	f, isOwn := c.adviser.OwnRules[found.Rule]
+	if f.Rule = found.Rule; !isOwn {
+		f.Force, f.Class = r.Force, r.Class
+	}
+	if r.Has(catalog.AboutSender) && !(hasDecided && weight.Exempt) {
+		f.Class = policy.Sender
+	}
+	switch {
+	case hasDecided && (found.Score <= 0 || f.Force != policy.Deliver):
+		f.Force = cmp.Or(weight.Least, policy.Reject) // there is no weight before the content
+	case f.Force.Over(weight.Least) || r.Has(catalog.Failure):
+		f.Force = policy.Deliver
+	}
+	return f
+}
