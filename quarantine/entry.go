@@ -51,6 +51,14 @@ func (d *Desk) AllowEntry(h Held) string {
 	if h.ByRule || h.IsUndelivered() || h.IsStray() {
 		return ""
 	}
+	entry := d.nameAllowed(&h)
+	if entry != "" && d.advising != nil && !d.advising.Adviser().Helps(h.Rcpt, h.origin(), entry) {
+		return ""
+	}
+	return entry
+}
+
+func (d *Desk) nameAllowed(h *Held) string {
 	return validEntry(h.Rcpt, settings.Allow, h.origin().AllowEntry(d.site.IsShared))
 }
 
@@ -84,7 +92,7 @@ func validEntry(mailbox, kind, entry string) string {
 }
 
 // whyUnlisted says why there is no entry for a message's sender.
-func whyUnlisted(h *Held, o Options) string {
+func (d *Desk) whyUnlisted(h *Held, o Options) string {
 	switch {
 	case h.IsUndelivered():
 		return sayNoSpam
@@ -92,6 +100,8 @@ func whyUnlisted(h *Held, o Options) string {
 		return sayForged
 	case h.ByRule && !o.Block:
 		return sayByRule
+	case !o.Block && !h.IsStray() && d.nameAllowed(h) != "":
+		return sayOverruled
 	}
 	return sayUnlisted
 }

@@ -6,6 +6,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/ui/backend"
+	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -21,10 +22,11 @@ var (
 
 // needs has the parts of a Config with all the methods that a Desk calls.
 type needs struct {
-	site    backend.DeskSite
-	records fullRecords
-	pods    fullPods
-	watcher roundWatcher
+	advising advisingSite // may be nil
+	site     backend.DeskSite
+	records  fullRecords
+	pods     fullPods
+	watcher  roundWatcher
 }
 
 // A roundWatcher is a Site that shows operators why digests do not leave.
@@ -42,7 +44,11 @@ func (noWatcher) BeginRound()     {}
 func (noWatcher) EndRound(error)  {}
 func (noWatcher) NoteDigest(bool) {}
 
+// An advisingSite can ask its policy whether an entry would work.
+type advisingSite interface{ Adviser() remedy.Adviser }
+
 func needsOf(c Config) (n needs) {
+	n.advising, _ = c.Site.(advisingSite)
 	var full bool
 	if n.site, full = c.Site.(backend.DeskSite); !full {
 		n.site = plainSite{c.Site}

@@ -28,6 +28,7 @@ const (
 	sayUnlisted  = " Its sender has no address that is his alone and stays the same, so it cannot be put on a list."
 	sayForged    = " Somebody else may have sent it under this name, so its sender cannot be put on a list."
 	sayNoSpam    = " It was not held as spam, so its sender was not put on a list."
+	sayOverruled = " Other settings would overrule an allow entry, so its sender was not put on a list."
 	sayByRule    = " It is held for what it contains, whoever sends it, so its sender was not put on a list."
 )
 
@@ -96,7 +97,7 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 			list.Kind, list.Name = settings.Block, d.BlockEntry(h)
 		}
 		if list.Name == "" {
-			a.Reply += whyUnlisted(&h, o)
+			a.Reply += d.whyUnlisted(&h, o)
 		} else {
 			a.Entry = list.Name
 			if o.Block && h.entry == nil {

@@ -91,6 +91,7 @@ type Case struct {
 	adviser Adviser
 	outcome *tracking.Outcome
 	place   int // in outcome.To
+	from    policy.Origin
 	to      policy.Mailbox
 }
 
@@ -101,10 +102,18 @@ func (a Adviser) Cases(o *tracking.Outcome) (all []Case) {
 	}
 	for i, r := range o.To {
 		if to, err := policy.ParseMailbox(tracking.QuoteAddress(r.Address)); err == nil {
-			all = append(all, Case{string(a.Policy.Person(to).AppendAddress(nil)), a, o, i, to})
+			all = append(all, Case{string(a.Policy.Person(to).AppendAddress(nil)), a, o, i, o.Origin(), to})
 		}
 	}
 	return all
+}
+
+// Helps reports whether an entry in a mailbox's allow list lets mail through that only its points have stopped.
+func (a Adviser) Helps(mailbox string, from policy.Origin, entry string) bool {
+	return slices.ContainsFunc(a.Cases(&tracking.Outcome{To: []tracking.Recipient{{Address: mailbox}}}), func(c Case) bool {
+		c.from = from
+		return c.WouldAllow(c.Mailbox, entry) && len(c.Obstacles()) == 0
+	})
 }
 
 // IsStopped reports whether a rule has stopped or tagged a message, or would have without shadow mode.
@@ -119,7 +128,7 @@ var levels = []string{"mailbox", "group", "domain", "tenant", "run time", "top l
 // FindEntry is that of policy.Snapshot, for the first level that has one.
 func (c Case) FindEntry(rule string) (entry, level string) {
 	for _, level := range levels {
-		if entry := c.adviser.Policy.FindEntry(c.to, c.outcome.Origin(), rule, level); entry != "" {
+		if entry := c.adviser.Policy.FindEntry(c.to, c.from, rule, level); entry != "" {
 			return entry, level
 		}
 	}
@@ -127,12 +136,12 @@ func (c Case) FindEntry(rule string) (entry, level string) {
 }
 
 // Listing returns what the lists say about the message now.
-func (c Case) Listing() policy.Listing { return c.adviser.Policy.ListedFor(c.to, c.outcome.Origin()) }
+func (c Case) Listing() policy.Listing { return c.adviser.Policy.ListedFor(c.to, c.from) }
 
 // WouldAllow reports whether the lists allow the message once an entry has moved to the allow list of an owner: the
 // Mailbox, or a level above it.
 func (c Case) WouldAllow(owner, entry string) bool {
-	sought := policy.SeekOrigin(c.outcome.Origin(), nil)
+	sought := policy.SeekOrigin(c.from, nil)
 	sought.Allow([]byte(entry))
 	if c.Listing() == policy.Blocked {
 		if _, level := c.FindEntry(policy.RuleBlock); owner != c.Mailbox && (level == "mailbox" || level == "group") {
@@ -172,7 +181,7 @@ func (c Case) WouldPassWithout(rule string) bool {
 }
 
 func (c Case) replay() *policy.Case {
-	p, from := c.adviser.Policy, c.outcome.Origin()
+	p, from := c.adviser.Policy, c.from
 	return &policy.Case{Scope: p.Scope(c.to), Sender: from.Sender, Peer: from.Peer, Author: from.Author, Personal: p.PersonalFor(c.to, from)}
 }
 
