@@ -185,9 +185,9 @@ func describeLearning(l site.Config, learner *learning.Learner) console.Layer {
 	}
 	layer.State = "The learned score does not count yet. " + s.Lack
 	if l.Auth.Enabled {
-		layer.State += " Good examples come from known senders and releases, spam from reports and spamtraps."
+		layer.State += " Good examples come from known senders and reports of ham, spam from stopped mail, reports and spamtraps."
 	} else {
-		layer.State += " Without auth.enabled no sender is known, so good examples come only from releases and reports of ham."
+		layer.State += " Without auth.enabled no sender is known, so good examples come only from reports of ham."
 	}
 	layer.State += ` "sluice learn" takes both from the mail that you already have.`
 	return layer
