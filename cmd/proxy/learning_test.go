@@ -56,7 +56,7 @@ func (g *together) learnFromReports() {
 		}
 		return l
 	}
-	if l := describe(0); !l.On || !strings.Contains(l.State, "It needs 30 examples") {
+	if l := describe(0); !l.On || !strings.Contains(l.State, "It needs 15 examples") {
 		g.t.Errorf("%+v", l)
 	}
 	n := 0

@@ -12,7 +12,9 @@ const (
 	// folds is the number of parts into which the senders are divided: 4. Each is judged by a model
 	// of the other three.
 	folds = 4
-	// leastExamples is the number of examples of each label that a model needs: 30.
+	// leastForModel is the number of examples of each label that a model needs: 15. Its own test decides the rest.
+	leastForModel = 15
+	// leastExamples is the number of examples that show what is usual in a folder or a tenant: 30.
 	leastExamples = 30
 	// leastForSure is the number of the site's good examples with which a model may tag alone: 100.
 	leastForSure = 100
@@ -58,8 +60,8 @@ func (m *model) tagsAlone() bool { return m.counts() && 10*m.spamSure >= m.spam 
 // describeLack returns why the model does not count, for people, or "".
 func (m *model) describeLack() string {
 	switch {
-	case m.good < leastExamples || m.spam < leastExamples:
-		return fmt.Sprintf("It needs %d examples each of good mail and of spam, and has %d and %d.", leastExamples, m.good, m.spam)
+	case m.good < leastForModel || m.spam < leastForModel:
+		return fmt.Sprintf("It needs %d examples each of good mail and of spam, and has %d and %d.", leastForModel, m.good, m.spam)
 	case !m.findsSpam():
 		return fmt.Sprintf("It recognises %d of its %d examples of spam, and needs a quarter.", m.spamAbove, m.spam)
 	case !m.sparesGood():
@@ -71,7 +73,7 @@ func (m *model) describeLack() string {
 // fit returns the model of some examples, whatever their order, or nil if ctx ends first.
 func fit(ctx context.Context, bg backgroundFunc, good, spam []*example) *model {
 	m := &model{good: len(good), spam: len(spam)}
-	if m.good < leastExamples || m.spam < leastExamples {
+	if m.good < leastForModel || m.spam < leastForModel {
 		return m
 	}
 	all := slices.Concat(good, spam)

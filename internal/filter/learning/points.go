@@ -18,16 +18,20 @@ const (
 // leastSecond limits what a second opinion takes off: 4 points. A spammer can try his padding on that model.
 const leastSecond = -4
 
+// belowQuarantine is the score up to which a message gets more than strangerPoints: 9.9, as setup quarantines from 10.
+// Those points are there to tag. A circular from a freemail address has nearly 5 by the rules, and the form of a scam.
+const belowQuarantine = 9.9
+
 // countPoints returns the points for a stranger's message.
-func (m *model) countPoints(sum float64, second Second) float64 {
+func (m *model) countPoints(sum float64, c circumstances) float64 {
 	if sum <= m.start {
 		return 0
 	}
 	most := float64(strangerPoints)
 	if sum >= m.sure && m.tagsAlone() {
-		most = surePoints
+		most = min(max(most, belowQuarantine-c.points), surePoints)
 	}
-	return math.Round(10*min(max(sum-m.start+max(second.Sum, leastSecond), 0), most)) / 10
+	return math.Round(10*min(max(sum-m.start+max(c.second.Sum, leastSecond), 0), most)) / 10
 }
 
 // A Second is a second opinion on a message's text, by a model that knows more spam than one site gets.
@@ -57,6 +61,6 @@ func sumRules(ch *filter.Channel) (points float64) {
 
 // wouldStop reports whether a stranger's message would be tagged, with the default scores and thresholds.
 func (m *model) wouldStop(sum float64, c circumstances) bool {
-	points := max(m.countPoints(sum, c.second), c.second.Points)
+	points := max(m.countPoints(sum, c), c.second.Points)
 	return c.points+points >= tagScore && (c.points > 0 || points >= surePoints)
 }

@@ -85,7 +85,7 @@ func TestModelTestsItself(t *testing.T) {
 		lack       string
 	}{
 		"right labels": {makeExamples(0, 300, knownMail, nil), makeExamples(1000, 300, tagged, nil), ""},
-		"too few":      {makeExamples(0, 300, knownMail, nil), makeExamples(1000, 29, tagged, nil), "has 300 and 29"},
+		"too few":      {makeExamples(0, 300, knownMail, nil), makeExamples(1000, 14, tagged, nil), "has 300 and 14"},
 		"by chance": {makeExamples(0, 300, knownMail, nil), makeExamples(1000, 300, knownMail, func(_ int, x *example) { x.Spam = true }),
 			"needs a quarter"},
 		"one spammer": {makeExamples(0, 300, knownMail, nil), makeExamples(1000, 300, tagged, func(_ int, x *example) { x.Sender = 1 }),
@@ -148,7 +148,7 @@ func BenchmarkFit(b *testing.B) {
 		good, spam = append(good, makeExample(i, 2000, false, knownMail)), append(spam, makeExample(mostOfLabel+i, 2000, true, tagged))
 	}
 	bg := publicKey.hashBackground()
-	for name, n := range map[string]int{"smallest": leastExamples, "largest": mostOfLabel} {
+	for name, n := range map[string]int{"smallest": leastForModel, "largest": mostOfLabel} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				fit(b.Context(), func() backgroundMail { return bg }, good[:n], spam[:n])
