@@ -9,6 +9,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/learning/background"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
@@ -257,6 +258,8 @@ type Sampler struct {
 	// Other of its sender.Sender.
 	Traced        bool
 	Proven, Other string
+	// Envelope is that with which to pass the message, as far as it is known.
+	Envelope filter.Envelope
 
 	Sample   *Sample          // the result; nil: the message could not be read
 	Unhashed *background.Mail // gets what a background needs of it; may be nil
@@ -274,6 +277,9 @@ func (m *Sampler) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel
 		from.Name, from.Other = m.Proven, m.Other
 		m.Sample = &Sample{features: s.complete(&from, m.Traced), text: s.text, atOnce: s.atOnce, sender: k.hashSender(&from, m.Sites)}
 		m.Sample.circumstances = circumstances{sumRules(ch), s.second}
+		if m.Proven != "" { // the chain has no module that authenticates
+			m.Sample.points += catalog.Find("auth.author").Score
+		}
 		if !m.Traced {
 			m.Sample.claimed = k.hash(ofSender, sender.NameOf(from.Author, m.Sites))
 		}

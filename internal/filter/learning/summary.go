@@ -5,8 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"sluice/filter"
 	"sluice/internal/filter/learning/everyday"
 	"sluice/internal/filter/sender"
+	"sluice/stream/wire"
 )
 
 // A Summary is the result of a Lesson. Its numbers are messages, but for Senders.
@@ -80,7 +82,7 @@ type LeftOut struct {
 
 // A Trial says what the examples of a Lesson would have met, each as a stranger's mail and with a model that has not
 // seen its sender: "would have stopped SpamStopped of Spam junk messages, and GoodStopped of Good good ones". It counts
-// the learned scores and the rules for content, with their default scores and thresholds.
+// the learned scores, the rules for content and a proven author, with their default scores and thresholds.
 type Trial struct {
 	Spam        int `json:"spam"`
 	SpamStopped int `json:"spam_stopped"`
@@ -124,6 +126,8 @@ func (n *Lesson) tryEveryday(ctx context.Context, m *model, t *Trial) {
 	now := time.Now()
 	for _, one := range everyday.List(now) {
 		s := &Sampler{Learner: n.learner, Sites: n.Sites, Traced: true}
+		s.Envelope.From, _ = wire.ParsePath(one.Sender) // an error leaves the null path
+		s.Envelope.Recipients = []filter.Recipient{{To: wire.PathOf("ann", everyday.Domain)}}
 		if one.Proof == everyday.Signed || one.Proof == everyday.BySPF {
 			s.Proven = sender.NameOf(one.Sender, n.Sites)
 		}

@@ -26,17 +26,17 @@ func NewSketcher(content filter.Content, c *fingerprint.Catalogue) (s *Sketcher,
 // Sketch returns the sketch of a message, or nil if it cannot be read.
 func (s *Sketcher) Sketch(ctx context.Context, message []byte) *fingerprint.Sketch {
 	s.last = nil
-	Send(ctx, s.chain, message)
+	Send(ctx, s.chain, filter.Envelope{}, message)
 	return s.last
 }
 
-// Send passes a message without a sender to the modules of a chain.
-func Send(ctx context.Context, chain *filter.Chain, message []byte) {
+// Send passes a message without a client to the modules of a chain.
+func Send(ctx context.Context, chain *filter.Chain, e filter.Envelope, message []byte) {
 	visit := chain.Visit()
 	defer visit.Close()
-	run := visit.Begin(ctx, filter.Envelope{Size: -1})
+	run := visit.Begin(ctx, filter.Envelope{From: e.From, Size: -1})
 	defer run.Close()
-	run.Open(nil)
+	run.Open(e.Recipients)
 	run.Write(message)
 	run.Finish(ctx)
 }

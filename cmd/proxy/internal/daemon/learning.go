@@ -139,7 +139,7 @@ func (t *teacher) passToSampler(ctx context.Context, s *learning.Sampler, messag
 		t.log.Error("a report is not learned from", "error", err)
 		return
 	}
-	assemble.Send(ctx, modules, message)
+	assemble.Send(ctx, modules, s.Envelope, message)
 }
 
 func (t *teacher) writeLearnedGauges(w io.Writer) {
