@@ -296,8 +296,8 @@ func TestProvenModelTagsAlone(t *testing.T) {
 				t.Errorf("%d examples, %s: %v points, want %v", n, name, points, c.points)
 			}
 		}
-		if points := p.send(mail{domain: "home.test", text: "来週の打ち合わせは火曜日でよろしいでしょうか。"}); points >= surePoints {
-			t.Errorf("%d examples: a letter in Japanese is tagged for its form", n)
+		if points := p.send(mail{domain: "home.test", text: "来週の打ち合わせは火曜日でよろしいでしょうか。"}); points >= tagScore {
+			t.Errorf("%d examples: a letter in Japanese gets %v points for its form", n, points)
 		}
 	}
 }

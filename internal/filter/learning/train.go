@@ -49,6 +49,19 @@ func (k *key) hashBackground() (b backgroundMail) {
 	return b
 }
 
+// listGoodForms returns the good examples without their text. Where spam is built alike, a model would otherwise blame
+// the form and excuse the usual words, and give points to any letter on a new subject.
+func listGoodForms(all []*example) (forms []*example) {
+	for _, x := range all {
+		if !x.Spam {
+			form := *x
+			form.list, form.sizes[textGroup] = x.list[x.sizes[textGroup]:], 0
+			forms = append(forms, &form)
+		}
+	}
+	return forms
+}
+
 // train fits a linear support vector machine, by dual coordinate descent. Only examples near the border between the
 // labels get a pull, so thousands of good ones that are unlike the site's spam do not outweigh it.
 func (w *weights) train(ctx context.Context, all []*example) {
