@@ -183,7 +183,7 @@ Message-ID: <note%[2]d@%[1]s>
 			t.Errorf("%+v, want %s to be %s with %s", m, c.file, c.want, c.rule)
 		}
 	}
-	want := &detectRow{labelSpam, allCollections, 4, 4, 1, 2, map[string]map[verdict]int{peerSluice: {verdictInbox: 1, verdictTagged: 1, verdictRefused: 2}}}
+	want := &detectRow{labelSpam, allCollections, 4, 4, 1, 2, map[int]int{4: 3, 5: 3, 6: 3}, map[string]map[verdict]int{peerSluice: {verdictInbox: 1, verdictTagged: 1, verdictRefused: 2}}}
 	if rows := got.Figures.Collections; len(rows) != 5 || !reflect.DeepEqual(rows[2], want) {
 		t.Errorf("%d rows, the third is %+v", len(rows), rows[2])
 	}

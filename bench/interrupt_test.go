@@ -104,7 +104,7 @@ func interruptCommands(t *testing.T, chosen func(name string) bool) {
 	for i, c := range commands() {
 		flags, ok := cases[c.name]
 		if !ok {
-			if !slices.Contains([]string{"check", "peers", "profile", "starter"}, c.name) { // these take no stand-in
+			if !slices.Contains([]string{"background", "check", "peers", "profile", "starter"}, c.name) { // these take no stand-in
 				t.Errorf("%s has no case", c.name)
 			}
 			continue

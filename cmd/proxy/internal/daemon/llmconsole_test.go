@@ -82,7 +82,8 @@ func TestPagesSayWhatTheModelDid(t *testing.T) {
 	}
 	for _, word := range []string{"good", "bulk", "unsure"} {
 		m := s.sendAnswered(word, "", bobAtSchool)
-		s.admin().see("GET /mail/"+m.id, "!anguage model")
+		s.admin().see("GET /mail/"+m.id, "A language model", "llm."+word)
+		signIn(t, s.Proxy, "user", bobAtSchool).see("GET /mail/"+m.id, "!anguage model")
 		s.admin().see("GET /mail?view=review", spam.id, fraud.id, "!"+m.id)
 	}
 	s.admin().see("GET /mail?q="+bobAtSchool, "!anguage model")
