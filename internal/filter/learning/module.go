@@ -150,6 +150,9 @@ func (s *scanner) judge() {
 		f.Rule = ruleGood
 	}
 	f.Detail = fmt.Sprintf("sum %.1f; good mail has %.1f, spam begins at %.1f", s.reading.sums[by], s.panel[by].median, s.panel[by].start)
+	if f.Score < 0 && s.placing.IsDemoted() {
+		f = sender.Withheld(f)
+	}
 	s.channel.Publish(f)
 }
 
@@ -157,7 +160,7 @@ func (s *scanner) judge() {
 // sum, which every new kind of spam has.
 func (s *scanner) countPoints(m *model, sum float64) float64 {
 	switch known := s.placing.Standing == sender.Familiar; {
-	case known && sum <= m.median:
+	case (known || s.placing.IsDemoted()) && sum <= m.median:
 		return goodPoints
 	case known && s.placing.Introduced:
 		return min(m.countPoints(sum, s.circumstances), knownPoints)

@@ -7,7 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"sluice/filter"
 	"sluice/internal/filter/learning/everyday"
+	"sluice/internal/filter/sender"
+	"sluice/policy"
 )
 
 func TestPoints(t *testing.T) {
@@ -87,5 +90,32 @@ func TestIdlePodFitsNothing(t *testing.T) {
 	before := p.model.Load()
 	if p.doRound(t.Context()); asked == 0 || p.model.Load() != before {
 		t.Errorf("a round without news has fitted a model, or none of the others has: %d", asked)
+	}
+}
+
+// reportingMemory has a report of spam about every sender.
+type reportingMemory struct{ sender.Memory }
+
+func (reportingMemory) LastReport(_, _ string) (bool, time.Duration, bool) { return false, 0, true }
+func (reportingMemory) CountReports(_, _ string) float32                   { return 1 }
+
+// Otherwise one user's report could be what gets a colleague's mail rejected.
+func TestReportedSenderKeepsItsBonusAsLeeway(t *testing.T) {
+	p, leeway := newNetwork().add(t), 0.0
+	teach(p)
+	for i := range 20 {
+		m := mail{domain: fmt.Sprintf("firm%d.test", i), text: goodText(i)}
+		pass(t, "", "ann@y.test", m.content(), func(_ *filter.Run, found []policy.Finding) {
+			for _, f := range found {
+				if f.Rule == ruleGood {
+					t.Errorf("%s has the bonus", m.domain)
+				} else if f.Rule == policy.RuleDemoted && f.Detail == ruleGood {
+					leeway = f.Leeway
+				}
+			}
+		}, sender.Module{Known: &sender.Known{Memory: reportingMemory{p.network.memory}}}.Entry(), Module{Learner: p.Learner}.Entry(), filter.Entry{Module: witness{mail: m}})
+	}
+	if leeway != -goodPoints {
+		t.Errorf("a leeway of %v", leeway)
 	}
 }

@@ -3,7 +3,7 @@
 //
 //	subject, visible text --> excerpt --> pieces --> sum --> points, if the model knows the language
 //
-// The pieces and the trainer are those of package learning. The model never changes while the program runs, and
+// The pieces and the trainer are in package learning. The model never changes while the program runs, and
 // its points teach nothing: they are mild, and policy counts only the greater of them and of the site's own model.
 // README.md says what it was made from.
 package starter
