@@ -113,7 +113,8 @@ func (w *world) fillCloseCalls() {
 	} {
 		o := scored(30+27*i, m[0], m[1], tracking.Finding{Rule: m[2], Score: 3}, tracking.Finding{Rule: "headers.html_only", Score: 1.2},
 			tracking.Finding{Rule: "learned.score", Score: 2.2 - float64(i%2) + float64(i)/20})
-		o.Tagged, o.Auth = o.Threshold > 0, tracking.Auth{SPF: "pass", DKIM: "pass", DMARC: "pass"}
+		o.Tagged, o.Auth = o.Threshold > 0, tracking.Auth{SPF: "pass", DKIM: "pass", DMARC: "pass", DKIMDomain: policy.DomainOf(m[0])}
+		o.Author, o.Proof = m[0], policy.Proven
 		w.ring.Add(o)
 	}
 }
