@@ -137,16 +137,24 @@ func (l *Learner) findByID(id uint64) *example {
 	return l.set.entries[id].example
 }
 
+// A start waits up to 5 s for examples, and then up to 30 s for the fit, so that the first message meets the model of the
+// other pods even on a busy host.
+const examplesWait, firstFitWait = 5 * time.Second, 30 * time.Second
+
 // Start gets the examples of the other pods, of the process that this one replaces, and of the stores,
-// and fits the model. What is missing when ctx ends comes with the next round.
+// and fits the model. What is missing after these times, or when ctx ends, comes with the next round.
 func (l *Learner) Start(ctx context.Context) {
 	if !l.settings.Load().On {
 		return
 	}
-	l.fetchFromAll(ctx)
-	l.inheritWaiting(ctx)
-	l.restore(ctx)
-	l.refit(ctx)
+	fetching, cancel := context.WithTimeout(ctx, examplesWait)
+	defer cancel()
+	l.fetchFromAll(fetching)
+	l.inheritWaiting(fetching)
+	l.restore(fetching)
+	fitting, cancel := context.WithTimeout(ctx, firstFitWait)
+	defer cancel()
+	l.refit(fitting)
 }
 
 // Run enters opinions and does the rounds, until ctx ends. Call Stop afterwards.

@@ -25,13 +25,8 @@ import (
 	"sluice/reports"
 )
 
-const (
-	// featuresPurpose is the purpose of the key for features.
-	featuresPurpose = "learned features"
-	// examplesWait is how long a start waits for the examples of other pods and of the stores: 5 s.
-	// The rest arrives while the pod serves.
-	examplesWait = 5 * time.Second
-)
+// featuresPurpose is the purpose of the key for features.
+const featuresPurpose = "learned features"
 
 func learningSettings(l site.Config) learning.Settings {
 	return learning.Settings{On: l.LearnsOnline(), Every: l.Learned.Every, Memory: int64(l.Learned.Memory)}
@@ -68,7 +63,7 @@ func openLearner(conf site.Config, here *site.Site, pod *pod, stores *storage, m
 	}
 	return t, service{
 		apply:    func(next *site.State) { t.learner.Set(learningSettings(next.Config)) },
-		start:    t.startLearner,
+		start:    t.learner.Start,
 		run:      phase.whileServing(t.runLearner),
 		problems: t.listLearningProblems,
 		gauges:   t.writeLearnedGauges,
@@ -82,13 +77,6 @@ func (t *teacher) beginUploadedLesson(o lesson.Options) (lesson.Lesson, error) {
 		return nil, err
 	}
 	return l, nil
-}
-
-// startLearner gets the examples, so that the first message meets the model of the other pods.
-func (t *teacher) startLearner(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, examplesWait)
-	defer cancel()
-	t.learner.Start(ctx)
 }
 
 // runLearner learns until ctx ends, and then passes on what only this pod has.
