@@ -40,16 +40,24 @@ type pod struct {
 
 var usual = Settings{On: true, Every: time.Minute, Memory: 64 << 20}
 
+// Pods share the background, which takes seconds to read with the race detector.
+var (
+	usualKey        = [32]byte{1}
+	usualBackground = sync.OnceValue(newKey(usualKey).hashBackground)
+)
+
 func newNetwork() *network { return &network{memory: cluster.New(cluster.Config{})} }
 
 func (n *network) add(t testing.TB, change ...func(*Config)) *pod {
 	name := fmt.Sprint("pod", rand.Uint64())
 	p := &pod{t: t, network: n, member: cluster.Member{Name: name, Address: name}}
-	c := Config{Key: [32]byte{1}, Log: slog.New(slog.DiscardHandler), Pods: p}
+	c := Config{Key: usualKey, Log: slog.New(slog.DiscardHandler), Pods: p}
 	for _, f := range change {
 		f(&c)
 	}
-	p.Learner = New(c, usual)
+	if p.Learner = New(c, usual); c.Key == usualKey {
+		p.background = usualBackground
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.pods = append(n.pods, p)
