@@ -14,6 +14,7 @@ import (
 
 	"sluice/console/internal/mail"
 	"sluice/internal/filter/catalog"
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/settings"
@@ -81,6 +82,7 @@ func (s *judgingSite) judge(m incoming) (id string, _ policy.Weight) {
 }
 
 func TestEveryRemedyLetsTheNextCopyInAndNoForgery(t *testing.T) {
+	smtptest.Unraced(t, "400 consoles, whose pages other tests open with the detector")
 	offered, withheld := 0, 0
 	for seed := range uint64(400) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
