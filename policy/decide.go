@@ -55,7 +55,7 @@ const (
 	Plain       Class = iota // Force and Score alone
 	Ambiguous                // setting ambiguity: mail programs may see different content
 	OverLimit                // setting over_limit: the message exceeds a limit at every attempt
-	Unscannable              // setting unscannable: an engine could not scan the message
+	Unscannable              // setting unscannable: an engine could not scan the message; with Force Reject it never can, and Closed rejects
 	Sender                   // about the sender, not the content: asks for nothing if the sender is allowed or the recipient a postmaster
 	NewSender                // the sender is new: as Sender, but only counts if the mail is to be greylisted
 )
@@ -384,7 +384,9 @@ func (j judge) force(f *Finding, trusted bool) Action {
 	case OverLimit:
 		return overLimits[cmp.Or(j.scope.overLimit, RejectOver)]
 	case Unscannable:
-		return j.scope.unscannable.Force()
+		if a := j.scope.unscannable.Force(); a != Defer || f.Force != Reject {
+			return a
+		}
 	case Sender, NewSender:
 		if trusted {
 			return Deliver

@@ -37,7 +37,7 @@ func (s *scanner) publishAdvice(b *ballot) {
 			rule = ".size"
 		}
 		f := advisers[kind].Finding(string(kind)+rule, string(v.Reason)+name)
-		b.engine.unseen(&f)
+		b.unseen(&f)
 		s.channel.Publish(f)
 		return
 	}

@@ -23,12 +23,13 @@ const lanes = 4
 // A ballot runs all scans of one message by one engine. The engine's vote on the message is the
 // weightiest vote on any of its contents.
 type ballot struct {
-	module *Module
-	engine *engine
-	after  *ballot // the milter to wait for, as this one also gets the header fields that it adds; nil: none
-	ctx    context.Context
-	cancel context.CancelCauseFunc
-	paused time.Duration // how long the engine has delayed the sender; only for the session's goroutine
+	module  *Module
+	engine  *engine
+	after   *ballot // the milter to wait for, as this one also gets the header fields that it adds; nil: none
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	paused  time.Duration // how long the engine has delayed the sender; only for the session's goroutine
+	lasting bool          // the engine would not scan a retry either; set by publish
 
 	mu      sync.Mutex // guards the rest
 	waiting []*Content // complete contents that wait for a lane

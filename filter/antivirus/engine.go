@@ -104,7 +104,10 @@ const limitsExceeded = "Heuristics.Limits.Exceeded"
 // means that the engine could not scan everything.
 func infected(name []byte) Vote {
 	v := Vote{Result: Infected, Name: sanitise(name)}
-	if strings.HasPrefix(v.Name, limitsExceeded) {
+	switch {
+	case strings.HasPrefix(v.Name, limitsExceeded+".MaxScanTime"): // it depends on the load
+		return unscannable(Deadline)
+	case strings.HasPrefix(v.Name, limitsExceeded):
 		return unscannable(Limit)
 	}
 	return v

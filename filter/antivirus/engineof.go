@@ -22,6 +22,7 @@ type engine struct {
 	onFailure policy.FailurePolicy // empty: as the recipient's policy says
 	counts    engineCounts
 	votes     *lru.Cache[voteKey, memo]
+	repeats   repeats
 
 	malwareSymbols []string
 }

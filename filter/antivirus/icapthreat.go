@@ -38,6 +38,8 @@ func (a *answer) readThreats(fields []string) (vote Vote, named bool) {
 	vote = unscannable(Limit)
 	for _, r := range all {
 		switch v := infected([]byte(strings.TrimSpace(r.name))); {
+		case v.Result == Unscannable && vote.Result != Infected:
+			vote = v
 		case hindered && !r.malware, v.Result != Infected:
 		case !heuristic(v.Name):
 			return v, true

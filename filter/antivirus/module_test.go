@@ -72,7 +72,7 @@ func TestUnseen(t *testing.T) {
 		force policy.Action
 		class policy.Class
 	}{{"", policy.Defer, policy.Unscannable}, {policy.TagIt, policy.Tag, policy.Plain}, {policy.Open, policy.Deliver, policy.Plain}} {
-		for _, f := range []*fake{saysFailed, saysUnscannable} {
+		for _, f := range []*fake{saysFailed, {voting: unscannable(Modified)}} {
 			s := engines(Settings{}, f)
 			s.Engines[0].OnFailure = c.own
 			got := send(t, newModule(t, s), testMail{raw: small})

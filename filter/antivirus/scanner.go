@@ -33,6 +33,9 @@ type scanner struct {
 	ledger  *ledger
 	ballots []*ballot
 
+	envelope *filter.Envelope
+	size     int // octets of the message
+
 	raw    *source // the message itself; nil: no engine needs it
 	open   []leaf  // parts not closed yet
 	ended  []leaf  // closed parts that an engine needs or may need
@@ -55,7 +58,7 @@ var (
 
 // newScanner returns the scanner of one message.
 func newScanner(m *Module, mail Mail, ch *filter.Channel) *scanner {
-	s := &scanner{module: m, channel: ch, ledger: newLedger(&m.memory)}
+	s := &scanner{module: m, channel: ch, envelope: mail.Envelope, ledger: newLedger(&m.memory)}
 	if m.raw {
 		s.raw = s.source(nil)
 		s.raw.mail = &mail
@@ -71,6 +74,7 @@ func (s *scanner) source(p *filter.Part) *source {
 
 // Write collects octets of the message, or passes them to the engines.
 func (s *scanner) Write(p []byte) {
+	s.size += len(p)
 	if s.raw == nil {
 		return
 	}

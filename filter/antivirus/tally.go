@@ -16,6 +16,7 @@ func (s *scanner) publish() {
 	var t tally
 	for _, b := range s.ballots {
 		v := b.vote()
+		b.lasting = b.asked && b.engine.repeats.add(s.identify(), v)
 		b.engine.counts.vote(v, b.took)
 		s.channel.Voted(filter.EngineVote{Name: b.engine.name, Result: v.word(), Detail: v.detail(), Took: b.took})
 		switch {
@@ -86,7 +87,7 @@ func (s *scanner) publishVote(b *ballot, t tally) {
 		f.Found = v.Name
 		place(&f, s.partOf(b))
 		if f.Class == policy.Unscannable {
-			b.engine.unseen(&f)
+			b.unseen(&f)
 		}
 		s.channel.Publish(f)
 	}
@@ -119,9 +120,16 @@ func (s *scanner) partOf(b *ballot) *filter.Part {
 	return b.worstAt.part
 }
 
-// unseen applies the engine's own OnFailure, if it is set, to f, a finding of class Unscannable.
-func (e *engine) unseen(f *policy.Finding) {
-	if e.onFailure != "" {
-		f.Force, f.Class = e.onFailure.Force(), policy.Plain
+// unseen completes f, a finding of class Unscannable: waiting is of no use if the obstacle lasts, and the engine's own OnFailure
+// decides if it is set.
+func (b *ballot) unseen(f *policy.Finding) {
+	f.Force = policy.Defer
+	if b.lasting {
+		f.Force = policy.Reject
+	}
+	if on := b.engine.onFailure; on != "" {
+		if f.Class = policy.Plain; on != policy.Closed {
+			f.Force = on.Force()
+		}
 	}
 }

@@ -12,8 +12,8 @@ var Antivirus = Table{
 	{Name: "antivirus.minority", Score: 5, Reason: virusByOne, Gravity: Malware, Text: "An antivirus engine has found malware, but too few others agree."},
 	{Name: "antivirus.heuristic", Score: 3, Reason: virusSuspected, Gravity: Fraud,
 		Text: "An antivirus engine suspects malware by a heuristic, or has found a potentially unwanted program."},
-	{Name: "antivirus.unscannable", Force: policy.Defer, Class: policy.Unscannable, Reason: notScanned,
-		Text: "An antivirus engine could not scan all of the content.", Setting: byUnscannable},
+	{Name: "antivirus.unscannable", Force: policy.Reject, Class: policy.Unscannable, Reason: closedFile,
+		Text: "An antivirus engine could not scan all of the content.", Note: "While a retry may succeed, the message is deferred instead.", Setting: byUnscannable},
 	{Name: "antivirus.engine", Reason: silentScanner, Text: "An antivirus engine did not answer, but enough others did."},
 	{Name: "antivirus.quorum", Force: policy.Defer, Class: policy.Unscannable, Reason: notScanned,
 		Text: "Fewer antivirus engines answered than `quorum` demands.", Setting: byUnscannable},
@@ -43,7 +43,7 @@ var Rspamd = Table{
 		Note: "The detail says which."},
 	{Name: "rspamd.failed", Force: policy.Defer, Class: policy.Unscannable, Reason: unchecked, Flags: Failure,
 		Text: "rspamd did not answer.", Setting: byUnscannable},
-	{Name: "rspamd.size", Force: policy.Defer, Class: policy.Unscannable, Reason: tooMuchContent,
+	{Name: "rspamd.size", Force: policy.Reject, Class: policy.Unscannable, Reason: tooMuchContent,
 		Text: "The message is larger than rspamd accepts.", Setting: byUnscannable},
 }
 
@@ -55,7 +55,7 @@ var Spamd = Table{
 		Note: "Only what it has beyond Sluice's content rules counts, unless `add_score` is set. The detail has SpamAssassin's tests."},
 	{Name: "spamd.failed", Force: policy.Defer, Class: policy.Unscannable, Reason: unchecked, Flags: Failure,
 		Text: "spamd did not answer.", Setting: byUnscannable},
-	{Name: "spamd.size", Force: policy.Defer, Class: policy.Unscannable, Reason: tooMuchContent,
+	{Name: "spamd.size", Force: policy.Reject, Class: policy.Unscannable, Reason: tooMuchContent,
 		Text: "The message is larger than `max_size`, so spamd did not get it.", Setting: byUnscannable},
 }
 
@@ -74,6 +74,6 @@ var Milter = Table{
 	{Name: "milter.change", Reason: filterIntervenes, Text: "A milter asked for a change to the message, which was not made.", Note: "The detail says which."},
 	{Name: "milter.failed", Force: policy.Defer, Class: policy.Unscannable, Reason: unchecked, Flags: Failure,
 		Text: "A milter did not answer.", Setting: byUnscannable},
-	{Name: "milter.size", Force: policy.Defer, Class: policy.Unscannable, Reason: tooMuchContent,
+	{Name: "milter.size", Force: policy.Reject, Class: policy.Unscannable, Reason: tooMuchContent,
 		Text: "The message is larger than `max_size`, so a milter did not get it.", Setting: byUnscannable},
 }
