@@ -102,7 +102,7 @@ type Level struct {
 	Copies      *bool                  `key:"copies" doc:"Keep a sealed copy of delivered mail in the vault, to search and restore. Unset at all levels: false."`
 	Ambiguity   policy.AmbiguityPolicy `key:"ambiguity" oneof:"scan|reject" doc:"Content that mail clients read in different ways: scan every reading, or reject it. Unset at all levels: scan."`
 	OverLimit   policy.OverLimitPolicy `key:"over_limit" oneof:"reject|tag|accept" doc:"Content larger than the limits for unpacking. Unset at all levels: reject."`
-	Unscannable policy.FailurePolicy   `key:"unscannable" oneof:"closed|tag|open" doc:"Content that not enough antivirus engines could scan: defer it, tag it, or let the score decide. Unset at all levels: closed."`
+	Unscannable policy.FailurePolicy   `key:"unscannable" oneof:"closed|tag|open" doc:"Content that not enough antivirus engines could scan: defer it (or reject it, if no retry can succeed), tag it, or let the score decide. Unset at all levels: closed."`
 	Allow       []AllowEntry           `key:"allow" doc:"Senders that are not judged by their score: address, domain, .domain, network, or a sender and its networks; file:PATH for a file with one entry a line. An entry can be limited to some rules: see allow[] below."`
 	Block       []string               `key:"block" file:"senders" doc:"Senders that are rejected, written like allow without rules."`
 	Attachments Attachments            `key:"attachments" doc:"Files that are rejected. If a level has attachments, those of the levels above do not count."`
@@ -341,8 +341,8 @@ type Unpack struct {
 	RatioFrom  Size          `key:"ratio_from" default:"32MiB" min:"1MiB" doc:"Unpacked size from which ratio applies: small pictures of a single colour exceed any ratio."`
 	Depth      int           `key:"depth" default:"8" min:"1" doc:"How deep archives are nested (limit.depth)."`
 	Members    int           `key:"members" default:"10000" min:"10" doc:"Files in archives (limit.entries)."`
-	Time       time.Duration `key:"time" default:"5s" min:"100ms" doc:"Time for unpacking. Beyond it the message is deferred (limit.time)."`
-	Memory     Size          `key:"memory" default:"128MiB" min:"16MiB" doc:"Memory for unpacking, at any moment. If a message needs more, or all messages together need more than half of limits.memory, the message is deferred (limit.memory)."`
+	Time       time.Duration `key:"time" default:"30s" min:"100ms" doc:"Time for unpacking, without waits for a processor (limit.time)."`
+	Memory     Size          `key:"memory" default:"128MiB" min:"16MiB" doc:"Memory for unpacking, at any moment (limit.memory). All messages together get half of limits.memory; while others hold that, a message is deferred."`
 	Held       Size          `key:"held" default:"40MiB" min:"1MiB" doc:"Largest archive of a type that has to be in memory as a whole (7z, Office 97). Larger ones are not opened (unpack.unsupported)."`
 	Dictionary Size          `key:"dictionary" default:"64MiB" min:"1MiB" doc:"Largest dictionary of one compressed file (limit.dictionary)."`
 }

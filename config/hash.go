@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Pods compare hashes to find out whether they have the same configuration, and so does an alert. Pods of
@@ -27,6 +28,9 @@ func (l *File) setHashes() {
 	ownSum, sharedSum := sha256.New(), sha256.New()
 	hashed := l.Config
 	hashed.DNSLists = l.hashedDNSLists()
+	if !l.isSet("content.unpack.time") {
+		hashed.Content.Unpack.Time = 5 * time.Second // the default up to 0.6.0
+	}
 	both, config := io.MultiWriter(ownSum, sharedSum), reflect.ValueOf(hashed)
 	for _, f := range fieldsOf(config.Type()) {
 		if f.key == "tenants" || f.key == "routes" && !l.routesNameHost() { // long, and the same for both

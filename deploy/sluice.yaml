@@ -60,7 +60,7 @@ early_digests: true                  # and within the hour if it waits with its 
 subject_mark: "[spam]"               # the only setting here that changes a message
 ambiguity: scan                      # content that mail clients read in different ways: scan every reading
 over_limit: reject                   # content larger than the limits for unpacking
-unscannable: closed                  # content that not enough engines could scan: defer it
+unscannable: closed                  # content that not enough engines could scan does not pass
 
 block:                               # an address in the envelope, a domain, or a network
   - spam.test

@@ -49,7 +49,7 @@ func (c Content) Open(s *Session, _ *Envelope, ch *Channel) Scanner {
 // negative. It returns false if there is no memory left.
 func (b *body) hold(n int) bool {
 	note, ok := b.budget.Hold(int64(n))
-	if !ok && note.Class == unpack.Strained {
+	if !ok && note.Rule == unpack.RuleMemory {
 		b.noted(note, "")
 	}
 	return ok

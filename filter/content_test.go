@@ -271,7 +271,7 @@ func TestHeldContentIsCounted(t *testing.T) {
 			if i >= 0 || l.text.Len() < 2*TextSize-8 {
 				t.Errorf("findings %v, %d octets of text", found, l.text.Len())
 			}
-		} else if i < 0 || found[i].Force != policy.Defer {
+		} else if i < 0 || found[i].Class != policy.OverLimit {
 			t.Errorf("findings %v", found)
 		}
 		if n := memory.Held(); n != 0 {
@@ -309,7 +309,7 @@ func TestContentIsNotFlooded(t *testing.T) {
 	b := r.channels[0].scanner.(*body)
 	for range 100 {
 		for i := range ContentRules {
-			b.note(ContentRules[i].Name, "", "1", false, policy.Plain)
+			b.note(policy.Finding{Rule: ContentRules[i].Name, Place: "1"}, false)
 		}
 	}
 	found := r.Finish(t.Context())
@@ -338,4 +338,20 @@ func TestTextIsCutBetweenCharacters(t *testing.T) {
 	if n := text.Len(); n < TextSize-4 || n > TextSize || !utf8.ValidString(text.String()) {
 		t.Errorf("%d octets of text", n)
 	}
+}
+
+// Memory that another message holds is free again at a retry.
+func TestSharedMemoryDefers(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		memory := unpack.NewMemory(8 << 20)
+		other := unpack.NewBudget(unpack.Limits{}, memory, "other")
+		defer other.Release()
+		other.Hold(8 << 20)
+		found := taken(t, Content{Memory: memory}, "Content-Type: application/pdf\r\n\r\n%PDF-1.4\r\n", 1000)
+		if !slices.ContainsFunc(found, func(f policy.Finding) bool {
+			return f.Rule == unpack.RuleMemory && f.Force == policy.Defer && f.Class == policy.Plain
+		}) {
+			t.Errorf("findings %v", found)
+		}
+	})
 }

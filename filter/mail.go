@@ -37,6 +37,11 @@ const (
 	emlxMail   // Apple Mail's: a line with the message's size comes first
 )
 
+// readsHeader reports whether the file's first lines are read as a header.
+func (w mailWay) readsHeader() bool {
+	return w == wholeMail || w == guessed || w == mboxMail || w == emlxMail
+}
+
 // mailHeaders are put before a file that is not a message itself, so that the parser reads it.
 var mailHeaders = map[mailWay]string{
 	tnefMail:   "Content-Type: application/ms-tnef\n\n",
@@ -73,7 +78,11 @@ func (pc *piece) mailWay(head []byte) mailWay {
 	if slices.Contains(part.Types, unpack.TypeTNEF) {
 		way = tnefMail
 	}
-	if pc.mime != nil && way != noMail && way != mboxMail && way != base64Mail && way != emlxMail {
+	if part.envelope {
+		way = smimeMail
+	}
+	inFile := way == wholeMail && pc.parent != nil && pc.parent.part.Kind == mime.Leaf // the parser opens no mail there
+	if pc.mime != nil && !inFile && way != noMail && way != mboxMail && way != base64Mail && way != emlxMail {
 		if way == wholeMail {
 			return noMail
 		}
@@ -161,7 +170,7 @@ func (pc *piece) openMail(way mailWay, n int) unpack.Reader {
 	case mboxMail:
 		return &mbox{open: func(n int) unpack.Reader { return pc.openMail(wholeMail, n) }}
 	case laterMail:
-		return &laterReader{open: func() unpack.Reader { return pc.openMail(guessed, 0) }}
+		return pc.openLater("MIME-Version:")
 	}
 	if b.mails++; b.mails > maxMails || b.mailParts >= maxMailParts {
 		b.exceeded(unpack.RuleEntries, "mail", pc.part.Path)
@@ -220,6 +229,8 @@ func (e *mailEntities) Open(p *mime.Part) {
 		e.entered = true
 		if e.file {
 			e.open(p, e.member)
+		} else {
+			p.Names = e.member.part.Names // a signed file is named after them
 		}
 	default:
 		e.open(p, cmp.Or(e.body().entity(p.Parent), e.member))
@@ -240,24 +251,29 @@ func (e *mailEntities) Defect(p *mime.Part, d mime.Defect) {
 // QUIRK: Word opens a file as a message from the field MIME-Version on, whatever comes before it,
 // such as a PDF.
 type laterReader struct {
-	open  func() unpack.Reader
+	piece *piece
+	mark  []byte // the message begins with it, in upper or lower case; it has a hyphen
 	found bool
 	mail  unpack.Reader // the message that was found; nil: none, or too many
-	tail  []byte        // the last octets, as laterMark may begin there
+	tail  []byte        // the last octets, as mark may begin there
 }
 
-// laterMark is the field with which the message begins, in upper or lower case.
-var laterMark = []byte("MIME-Version:")
+func (pc *piece) openLater(mark string) unpack.Reader {
+	return &laterReader{piece: pc, mark: []byte(mark), tail: []byte("\n")}
+}
 
 func (l *laterReader) Write(p []byte) {
 	if !l.found {
 		l.tail = append(l.tail, p...)
-		at := findLater(l.tail)
+		at := findLater(l.tail, l.mark)
 		if at < 0 {
-			l.tail = l.tail[:copy(l.tail, l.tail[max(0, len(l.tail)-len(laterMark)+1):])]
+			l.tail = l.tail[:copy(l.tail, l.tail[max(0, len(l.tail)-len(l.mark)+1):])]
 			return
 		}
-		p, l.tail, l.found, l.mail = l.tail[at:], nil, true, l.open()
+		p, l.tail, l.found = bytes.TrimPrefix(l.tail[at:], []byte("\n")), nil, true
+		if l.piece.enter() {
+			l.mail = l.piece.openMail(guessed, 0)
+		}
 	}
 	if l.mail != nil {
 		l.mail.Write(p)
@@ -270,16 +286,17 @@ func (l *laterReader) Close(complete bool) {
 	}
 }
 
-// findLater returns the index of the first laterMark in b, or -1.
-func findLater(b []byte) int {
+// findLater returns the index of the first mark in b, or -1.
+func findLater(b, mark []byte) int {
+	hyphen := bytes.IndexByte(mark, '-')
 	for from := 0; ; {
 		i := bytes.IndexByte(b[from:], '-')
 		if i < 0 {
 			return -1
 		}
 		from += i + 1
-		at := from - 1 - len("MIME")
-		if at >= 0 && at+len(laterMark) <= len(b) && bytes.EqualFold(b[at:at+len(laterMark)], laterMark) {
+		at := from - 1 - hyphen
+		if at >= 0 && at+len(mark) <= len(b) && bytes.EqualFold(b[at:at+len(mark)], mark) {
 			return at
 		}
 	}

@@ -3,6 +3,7 @@ package filter
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"sluice/stream/mime"
 	"sluice/stream/unpack"
@@ -25,7 +26,22 @@ func (m *members) Open(f *unpack.Member) {
 		Path: m.piece.part.Path + sign + strconv.Itoa(f.Index+1), Kind: mime.Leaf,
 		Names: f.Names, Declared: f.Types, Encrypted: f.Encrypted, Made: f.Text, Rare: f.Rare || m.carved, piece: f.Piece,
 	}
+	if m.piece.cut {
+		part.Names = trimNames(f.Names)
+	}
 	m.open = b.open(part, m.piece)
+	m.open.cut = m.carved && f.Piece && !slices.ContainsFunc(m.piece.part.Names, func(name string) bool {
+		return typeByName(name).Family() == unpack.TypeZip.Family() // an archiver opens it, and may repair it
+	})
+}
+
+// trimNames ends names at NUL. In a zip that is cut, their lengths are wrong, and they run on into the data.
+func trimNames(names []string) (trimmed []string) {
+	for _, name := range names {
+		name, _, _ = strings.Cut(name, "\x00")
+		trimmed = append(trimmed, name)
+	}
+	return trimmed
 }
 
 func (m *members) Data(_ *unpack.Member, octets []byte) {
@@ -52,6 +68,9 @@ func (m *members) Note(n unpack.Note) {
 	}
 	if !ofMeaning[n.Rule] {
 		m.piece.part.Odd = true
+	}
+	if m.piece.cut && !ofMeaning[n.Rule] && n.Class != unpack.Exhausted && n.Class != unpack.Strained && n.Class != unpack.Failed {
+		return // its flags and methods are chance; names and content still count
 	}
 	m.piece.body.noted(n, m.piece.part.Path)
 }

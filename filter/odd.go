@@ -24,7 +24,7 @@ var ofMeaning = map[string]bool{
 	unpack.RuleKind: true, unpack.RuleMacro: true, unpack.RuleAutoRun: true, unpack.RuleMacroCalls: true,
 	unpack.RuleExternal: true, unpack.RuleDDE: true, unpack.RuleObject: true, unpack.RuleShortcut: true,
 	unpack.RulePDFScript: true, unpack.RulePDFLaunch: true, unpack.RulePDFFile: true,
-	unpack.RulePDFAction: true, unpack.RulePDFForm: true,
+	unpack.RulePDFAction: true, unpack.RulePDFForm: true, "office.event": true, "pdf.link": true,
 }
 
 // odd marks the open part of an entity as odd, or the message if the entity has none. The message

@@ -58,6 +58,7 @@ type Part struct {
 
 	declared [1]string // the memory of Declared if it has one element
 	piece    bool      // of a document: see unpack.Member
+	envelope bool      // around a signed file: all its octets are read as parts inside it
 	hashed   bool      // SHA256 is wanted
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"sluice/internal/mail/cms"
 	"sluice/stream/mime"
 	"sluice/stream/unpack"
 )
@@ -30,6 +31,7 @@ type piece struct {
 	shown   int             // octets of text passed on
 	readers []unpack.Reader // one for each container type that it may have
 	entered bool            // it counts towards the depth of containers
+	cut     bool            // it is a container that another format has stored, perhaps in pieces
 	fields  int             // header fields so far; header has their octets
 	header  int
 
@@ -106,9 +108,11 @@ func (pc *piece) know(head []byte) {
 	}
 	b, part := pc.body, pc.part
 	pc.known = true
-	if part.piece {
+	switch part.envelope = cms.IsEnvelope(part.Names, head); {
+	case part.envelope:
+	case part.piece:
 		part.Types = unpack.DetectItself(head)
-	} else {
+	default:
 		part.Types = unpack.Detect(head)
 	}
 	if part.Types == nil {
@@ -150,13 +154,16 @@ func typeByName(name string) unpack.Type {
 	return unpack.ByExtension(name[strings.LastIndexByte(name, '.')+1:])
 }
 
+// lateSignatures are the unsupported containers whose signature may come after the head. Other trades use the extensions of the rest.
+var lateSignatures = []unpack.Type{unpack.TypeISO, unpack.TypeUDF, unpack.TypeDisk, "vhd", "dmg", unpack.TypeCAB, unpack.TypeACE, unpack.TypeARJ, unpack.TypeLHA}
+
 // byNames returns the type that a part's names suggest, or nil. It is for octets without a
 // signature: disc images and Brotli have none, and programs open a zip without checking it.
 func byNames(names []string, head []byte) []unpack.Type {
 	for _, name := range names {
 		switch t := typeByName(name); {
 		case !strings.Contains(name, "."):
-		case t.Unsupported() && (t == unpack.TypeBrotli || !plainText(head)):
+		case t == unpack.TypeBrotli, slices.Contains(lateSignatures, t) && !plainText(head):
 			return []unpack.Type{t}
 		case (t == unpack.TypeZip || t == unpack.TypeLZMA) && bytes.IndexByte(head, 0) >= 0:
 			return []unpack.Type{t}
@@ -194,12 +201,16 @@ func (pc *piece) openReaders(head []byte) {
 	if t := cmp.Or(pc.lines(), pc.pgp()); t != "" && pc.enter() {
 		pc.readers = append(pc.readers, unpack.Open(t, pc.name(), b.budget, &members{piece: pc}))
 	}
-	if way := pc.mailWay(head); way != noMail && pc.enter() {
+	way := pc.mailWay(head)
+	if way != noMail && pc.enter() {
 		if r := pc.openMail(way, 0); r != nil {
 			pc.readers = append(pc.readers, r)
 		}
 	}
-	if !part.piece && (!part.Text || len(part.Names) > 0) { // nobody saves a shown text as a file
+	if pc.mime != nil && pc.mime.Encoding == cms.Encoding && !way.readsHeader() { // mail programs take any signed content for mail
+		pc.readers = append(pc.readers, pc.openLater("\nContent-"))
+	}
+	if !part.piece && !part.envelope && (!part.Text || len(part.Names) > 0) { // nobody saves a shown text as a file
 		if r := unpack.Carve(part.Types, b.budget, &members{piece: pc, carved: true}); r != nil {
 			pc.readers = append(pc.readers, r)
 		}
@@ -372,7 +383,7 @@ func isText(p *Part, head []byte) bool {
 	}) {
 		return true
 	}
-	return len(p.Types) == 0 && bytes.IndexByte(head, 0) < 0
+	return len(p.Types) == 0 && !p.envelope && bytes.IndexByte(head, 0) < 0
 }
 
 // A held is the end of a file inside a leaf, or a defect after it, that waits until the type of the

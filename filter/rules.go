@@ -74,14 +74,14 @@ var contentRuleByName = func() map[string]*Rule {
 
 // defect publishes a finding for a defect.
 func (b *body) defect(d mime.Defect, place string) {
-	class := policy.Plain
-	switch {
-	case d.Class == mime.Exhausted:
-		class = policy.OverLimit
-	case d.Class == mime.Ambiguous:
-		class = policy.Ambiguous
+	f := policy.Finding{Rule: d.Rule, Detail: d.Detail, Place: place}
+	switch d.Class {
+	case mime.Exhausted:
+		f.Class = policy.OverLimit
+	case mime.Ambiguous:
+		f.Class = policy.Ambiguous
 	}
-	b.note(d.Rule, d.Detail, place, d.Class == mime.Low, class)
+	b.note(f, d.Class == mime.Low)
 }
 
 // noted publishes a finding for a reader's note.
@@ -90,25 +90,27 @@ func (b *body) noted(n unpack.Note, place string) {
 		b.channel.fail(panicked) // nobody has seen the container's content
 		return
 	}
-	class := policy.Plain
+	f := policy.Finding{Rule: n.Rule, Detail: n.Detail, Place: place}
 	switch n.Class {
 	case unpack.Ambiguous:
-		class = policy.Ambiguous
+		f.Class = policy.Ambiguous
 	case unpack.Exhausted:
-		class = policy.OverLimit
+		f.Class = policy.OverLimit
+	case unpack.Strained:
+		f.Force = policy.Defer
 	}
-	b.note(n.Rule, n.Detail, place, n.Class == unpack.Low, class)
+	b.note(f, n.Class == unpack.Low)
 }
 
 // exceeded publishes a finding for a limit of ours that was reached.
 func (b *body) exceeded(rule, detail, place string) {
-	b.note(rule, detail, place, false, policy.OverLimit)
+	b.note(policy.Finding{Rule: rule, Detail: detail, Place: place, Class: policy.OverLimit}, false)
 }
 
-func (b *body) note(rule, detail, place string, slight bool, class policy.Class) {
+func (b *body) note(f policy.Finding, slight bool) {
 	times, scored := 0, slight
 	for _, t := range b.told {
-		if t.rule == rule {
+		if t.rule == f.Rule {
 			times++
 			scored = scored || t.scored
 		}
@@ -116,11 +118,11 @@ func (b *body) note(rule, detail, place string, slight bool, class policy.Class)
 	if times >= maxTold || times > 0 && len(b.told) >= maxToldAll {
 		return
 	}
-	b.told = append(b.told, report{rule, !slight})
-	f := policy.Finding{Rule: rule, Detail: detail, Place: place, File: b.fileAt(place), Class: class}
-	if r := contentRuleByName[rule]; r != nil {
-		if f.Force = r.Force; r.Force != policy.Deliver {
-			f.Class = policy.Plain // the rule says by itself what is done
+	b.told = append(b.told, report{f.Rule, !slight})
+	f.File = b.fileAt(f.Place)
+	if r := contentRuleByName[f.Rule]; r != nil {
+		if r.Force != policy.Deliver {
+			f.Force, f.Class = r.Force, policy.Plain // the rule says by itself what is done
 		}
 		if !scored {
 			f.Score = r.Score

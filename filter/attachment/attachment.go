@@ -123,8 +123,10 @@ var pageTypes = map[unpack.Type]bool{unpack.TypeWasm: true, unpack.TypeCompact: 
 
 // judgeName checks one of a part's names.
 func (s *scanner) judgeName(p *filter.Part, name string) {
+	document := !p.HTML
 	t := readings(name, func(text string) {
 		rest, ext := extension(text)
+		document = document && decoys[ext]
 		if hasNoExtension(p, text, ext) {
 			return
 		}
@@ -132,20 +134,32 @@ func (s *scanner) judgeName(p *filter.Part, name string) {
 		if p.MIME != nil {
 			refuses = func(l *List) (string, bool) { return l.AttachedExtension(ext) }
 		}
+		if cannotRun(p, ext) && !doubled(rest) {
+			s.publishIf(unusual, p, name, refuses)
+			refuses = func(l *List) (string, bool) { return l.extensions[ext], l.chosen[ext] }
+		}
 		if s.publishIf(banned, p, name, refuses) && doubled(rest) {
 			s.publishIf(double, p, name, refuses)
 		}
 		if p.MIME != nil {
 			s.publishIf(hidden, p, name, func(l *List) (string, bool) { return l.HiddenExtension(ext) })
 		}
-		if volume(text) {
+		switch {
+		case !volume(text):
+		case isNumbered(p, rest, ext):
+			s.publish(unusual, p, name, "number")
+		default:
 			s.publish(split, p, name, "")
 		}
 		if unpack.Mismatch(ext, p.Types) {
 			s.publish(mismatch, p, name, string(p.Types[0])+" named "+string(unpack.ByExtension(ext)))
 		}
 	})
-	if t&bidiTrick != 0 {
+	switch {
+	case t&bidiTrick == 0:
+	case document && keepsReadable(name):
+		s.publish(unusual, p, name, "direction")
+	default:
 		s.publish(reversed, p, name, "")
 	}
 	for _, one := range trickWords {

@@ -116,6 +116,11 @@ func TestNames(t *testing.T) {
 		{"invoice\u202Efdp.exe", exe + ", name.rtl"},
 		{"invoice\u2067.pdf", "name.rtl"},
 		{"דוח\u200F.pdf", ""},
+		{"\u202Bדוח Q3\u202C.pdf", "name.unusual direction"},
+		{"\u202Bדוח pdf\u202C.py", "name.rtl"},
+		{"\u202Areport.docx", "name.unusual direction"},
+		{"\u202D+44 20 7946 0000\u202C.vcf", "name.unusual direction"},
+		{"דוח\u202Efdp.doc", "name.rtl"},
 		// Two extensions.
 		{"invoice.pdf.exe", exe + ", name.double extension exe"},
 		{"invoice.pdf .exe", exe + ", name.double extension exe"},
@@ -428,6 +433,17 @@ func TestHarmlessFiles(t *testing.T) {
 		}
 		if got := rules(judge(t, Module{}, p)); strings.Contains(got, "attachment.banned") != c.banned {
 			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+// No content excuses an extension that the settings ban.
+func TestChosenBanHolds(t *testing.T) {
+	part := &filter.Part{Names: []string{"parts.lib"}, Head: []byte(strings.Repeat("* a diode\n", 10))}
+	for list, want := range map[*List]bool{DefaultList: false, must(ParseList(Settings{Ban: Choice{Extensions: []string{"lib"}}})): true} {
+		s := scanner{shares: []share{{list: list}}}
+		if s.OpenPart(part); s.shares[0].refused != want {
+			t.Errorf("%s; want a refusal: %v", rules(s.said), want)
 		}
 	}
 }

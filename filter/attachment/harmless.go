@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+	"unicode"
 
 	"golang.org/x/net/publicsuffix"
 
@@ -65,4 +66,59 @@ func isMisdeclared(p *filter.Part, media string) bool {
 		})
 	}
 	return agree
+}
+
+// packageExtensions are those of books, reports, lessons and charts that are zips. Their own program opens them, and runs
+// their scripts as a browser does.
+var packageExtensions = strings.Fields(`epub ibooks pbix pbit pbiviz twbx ggb ggs ggt h5p imscc elp elpx notebook apkg xmind jasp omv qzv`)
+
+// sharedExtensions are banned ones that other trades use for circuits, meshes, spectra, maps and the like. If a file
+// with one of them can run, its octets show it.
+var sharedExtensions = strings.Fields("ace app cpl fxp img ins isp lib msh msp mst sys")
+
+// leastHead is the number of octets that show that a file is no program. Encrypted files have none.
+const leastHead = 32
+
+// cannotRun reports whether no click starts p, in spite of its extension.
+func cannotRun(p *filter.Part, ext string) bool {
+	if ext == "js" {
+		return p.MIME == nil && p.Parent != nil && isPackage(p.Parent)
+	}
+	return slices.Contains(sharedExtensions, ext) && isData(p)
+}
+
+// isData reports whether the octets of p are neither a program nor a container.
+func isData(p *filter.Part) bool {
+	return len(p.Head) >= leastHead && !slices.ContainsFunc(p.Types, func(t unpack.Type) bool {
+		return t.Executable() || t.Container() || t == unpack.TypeScript
+	})
+}
+
+// isPackage reports whether all names of p have one of packageExtensions, and its octets agree.
+func isPackage(p *filter.Part) bool {
+	is := len(p.Names) > 0 && len(p.Types) > 0
+	for _, name := range p.Names {
+		tricks := readings(name, func(text string) {
+			_, ext := extension(text)
+			is = is && slices.Contains(packageExtensions, ext) && (p.Types[0] == unpack.TypeEPUB ||
+				ext != "epub" && (p.Types[0] == unpack.TypeZip || p.Types[0].Family() == unpack.TypeOOXML.Family()))
+		})
+		is = is && tricks == 0
+	}
+	return is
+}
+
+// isNumbered reports whether p is only named like a volume, as scanners and simulations number their files. The first
+// volume begins like its archive, and is named after the file that the volumes make.
+func isNumbered(p *filter.Part, rest, ext string) bool {
+	_, before := extension(rest)
+	_, banned := DefaultList.AttachedExtension(before)
+	return digits(ext[1:]) && !archives[before] && !banned && isData(p)
+}
+
+// keepsReadable reports whether a name's marks of direction reverse no letters, and reorder words only if its script needs that.
+// QUIRK: macOS and Windows add them to Arabic and Hebrew names, and to copied paths and phone numbers.
+func keepsReadable(name string) bool {
+	return !strings.ContainsRune(name, '\u202E') && (!strings.ContainsAny(name, "\u202B\u2066\u2067\u2068") ||
+		strings.ContainsFunc(name, func(r rune) bool { return unicode.IsLetter(r) && unicode.In(r, unicode.Arabic, unicode.Hebrew) }))
 }

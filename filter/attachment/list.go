@@ -41,6 +41,7 @@ type List struct {
 	extensions map[string]string
 	attached   map[string]string // extensions of files that are in no archive
 	hidden     map[string]string // extensions that Outlook hides; they are delivered
+	chosen     map[string]bool   // extensions that the settings ban: no content excuses them
 	media      map[string]string
 	patterns   []pattern              // of media types
 	types      map[unpack.Type]string // and groups
@@ -66,7 +67,7 @@ func ParseList(s Settings) (*List, error) {
 	p := parser{
 		list: &List{
 			extensions: map[string]string{}, attached: map[string]string{}, hidden: map[string]string{}, media: map[string]string{},
-			types: map[unpack.Type]string{}, allowed: map[string]bool{},
+			types: map[unpack.Type]string{}, allowed: map[string]bool{}, chosen: map[string]bool{},
 		},
 		named: map[string]string{},
 	}
@@ -84,7 +85,7 @@ func ParseList(s Settings) (*List, error) {
 			p.banType(name)
 		}
 	}
-	p.choice("ban", s.Ban, p.banExtension, p.banType)
+	p.choice("ban", s.Ban, func(ext string) { p.banExtension(ext); p.list.chosen[ext] = true }, p.banType)
 	p.choice("allow", s.Allow, p.allowExtension, p.allowType)
 	if p.errors != nil {
 		return nil, p.errors

@@ -15,6 +15,7 @@ const (
 	mismatch
 	webPage
 	hidden
+	unusual
 )
 
 // Rules of the module.
@@ -27,4 +28,5 @@ var Rules = catalog.Select[filter.Rules]([]string{
 	mismatch: "type.mismatch",
 	webPage:  "attachment.html",
 	hidden:   "attachment.hidden",
+	unusual:  "name.unusual",
 })

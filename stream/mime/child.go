@@ -48,11 +48,14 @@ func (l *leaf) startTNEF() {
 
 // openChild opens a part for a file found inside the content. c describes it. The part is
 // marked as doubtful, as not every mail program finds such a file.
-func (l *leaf) openChild(c Part) {
+func (l *leaf) openChild(c Part) { l.child = l.newChild(c) }
+
+// newChild returns the leaf for such a part, or nil if there are too many parts.
+func (l *leaf) newChild(c Part) *leaf {
 	p := l.p
 	if p.full() {
 		p.notTakenApart(l.part)
-		return
+		return nil
 	}
 	l.children++
 	c.Parent, c.View, c.Doubtful = l.part, l.part.View, true
@@ -60,7 +63,7 @@ func (l *leaf) openChild(c Part) {
 	if c.Type == "" {
 		c.Type = "application/octet-stream"
 	}
-	l.child = p.newLeaf(p.openPart(c, l.node.depth+1), identity, nil)
+	return p.newLeaf(p.openPart(c, l.node.depth+1), identity, nil)
 }
 
 func (l *leaf) childData(b []byte) {

@@ -1,6 +1,10 @@
 package mime
 
-import "math"
+import (
+	"math"
+
+	"sluice/internal/mail/cms"
+)
 
 // A der finds the content of a PKCS #7 or CMS object (RFC 5652) and emits it: the mail inside an
 // opaque signature (RFC 8551 section 3.5.2). It is a decoder for BER and DER. It never holds more
@@ -21,6 +25,7 @@ type der struct {
 	body   int64   // octets of an element that are still to come
 	use    derStep // what they are: derOID, derOctets, or derSkip
 	oid    []byte
+	around func([]byte) // receives all octets that are not content; may be nil
 
 	kind    derKind // known after some twenty octets
 	content bool    // some content was emitted
@@ -33,7 +38,7 @@ type derKind uint8
 
 const (
 	derUnknown    derKind = iota
-	derSigned             // the content is a MIME entity
+	derSigned             // the content is a MIME entity or a file
 	derCompressed         // the content is a MIME entity, compressed with zlib (RFC 3274)
 	derEncrypted          // the content cannot be read
 )
@@ -83,7 +88,7 @@ const (
 
 // derKinds has the types of RFC 5652, 3274, 5083 and 5084 by their identifiers.
 var derKinds = map[string]derKind{
-	"\x2A\x86\x48\x86\xF7\x0D\x01\x07\x02":         derSigned,
+	cms.SignedData: derSigned,
 	"\x2A\x86\x48\x86\xF7\x0D\x01\x09\x10\x01\x02": derSigned, // authenticated: same structure
 	"\x2A\x86\x48\x86\xF7\x0D\x01\x09\x10\x01\x09": derCompressed,
 	"\x2A\x86\x48\x86\xF7\x0D\x01\x07\x03":         derEncrypted,
@@ -102,6 +107,7 @@ func (d *der) write(b []byte, emit func([]byte)) {
 	for len(b) > 0 && !d.over {
 		if d.body == 0 {
 			d.header = append(d.header, b[0])
+			d.skip(b[:1])
 			d.pos++
 			b = b[1:]
 			d.element()
@@ -114,12 +120,22 @@ func (d *der) write(b []byte, emit func([]byte)) {
 			emit(b[:n])
 		case derOID:
 			d.oid = append(d.oid, b[:n]...)
+			fallthrough
+		default:
+			d.skip(b[:n])
 		}
 		b = b[n:]
 		d.pos += int64(n)
 		if d.body -= int64(n); d.body == 0 {
 			d.ended()
 		}
+	}
+	d.skip(b)
+}
+
+func (d *der) skip(b []byte) {
+	if d.around != nil && len(b) > 0 {
+		d.around(b)
 	}
 }
 

@@ -3,6 +3,8 @@ package mime
 import (
 	"slices"
 	"strings"
+
+	"sluice/internal/mail/cms"
 )
 
 // A leaf is content that is being read: that of a Leaf, or of a container in a transfer encoding.
@@ -12,7 +14,7 @@ import (
 //	                              +-> Sink.Data
 //	                              +-> uuencode, yEnc, BinHex --> child
 //	                              +-> TNEF                   --> child
-//	                              +-> opaque signature       --> signed
+//	                              +-> opaque signature       --> signed, or file
 type leaf struct {
 	p      *Parser
 	node   *node
@@ -32,11 +34,14 @@ type leaf struct {
 	text     *embedded           // nil: the content is not searched for files
 	tnef     *tnef               // nil: the content is not TNEF
 	der      *der                // nil: the content is not PKCS #7
-	packed   []byte              // the content that der found, if it is compressed
+	packed   []byte              // the content that der found, if it is compressed; or the octets around file
 	cut      bool                // packed is not complete
 	signed   *feed               // reads the content that der found; nil: none yet
 	child    *leaf               // the file inside that is being read; nil: none, or there are too many parts
 	children int
+
+	fileNames []string // of the content that der finds; nil: that is a MIME entity
+	file      *leaf    // reads that content in place of signed
 
 	tools tools
 }
@@ -76,7 +81,11 @@ func (p *Parser) newLeaf(n *node, e transfer, inner *feed) *leaf {
 		return l
 	}
 	n.refs++
+	l.fileNames = cms.ContentNames(n.part.Names)
 	if n.depth >= p.limits.Depth {
+		if l.fileNames != nil {
+			p.defect(l.part, Defect{RuleDepth, Exhausted, "S/MIME"})
+		}
 		l.seen = len(l.head)
 		return l
 	}
@@ -84,11 +93,14 @@ func (p *Parser) newLeaf(n *node, e transfer, inner *feed) *leaf {
 		l.startText()
 	}
 	switch {
-	case tnefForm.fits(n.part):
+	case l.fileNames == nil && tnefForm.fits(n.part): // sniff finds TNEF behind a signed file's name
 		l.startTNEF()
 	case smimeForm.fits(n.part):
 		l.der = use(&t.der, func() *der { return new(der) })
 		l.der.reset()
+		if l.fileNames != nil {
+			l.der.around = l.holdEnvelope
+		}
 		use(&t.armour, func() *armour {
 			return &armour{emit: func(b []byte) { l.der.write(b, l.tools.emitSigned) }}
 		}).reset()
@@ -241,15 +253,7 @@ func (l *leaf) close() {
 		l.defects(l.tnef.defects)
 	}
 	if l.der != nil {
-		l.tools.armour.close()
-		l.der.close(nil)
-		l.defects(l.der.defects())
-		if l.packed != nil || l.cut {
-			l.inflate()
-		}
-		if l.signed != nil {
-			l.signed.close()
-		}
+		l.closeSigned()
 	}
 	p.release(l.node)
 	l.forget()

@@ -9,7 +9,7 @@ import "slices"
 //
 // The first part is the message itself, the only one without Parent. A message inside another one
 // has the fields of its part first, then those of its own header. A leaf may have parts inside it,
-// too: files in TNEF, in uuencode or yEnc, the mail in an opaque signature. They come between its
+// too: files in TNEF, in uuencode or yEnc, the mail or file in an opaque signature. They come between its
 // Data.
 //
 // A Sink may keep Parts after the call. Slices are valid only during the call.

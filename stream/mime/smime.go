@@ -8,21 +8,70 @@ import (
 	"hash/adler32"
 	"io"
 
+	"sluice/internal/mail/cms"
 	"sluice/stream/unpack/inflate"
 )
 
-// signedContent handles the content of a PKCS #7 object. In an opaque signature that is a MIME
-// entity with a header of its own.
+// signedContent handles the content of a PKCS #7 object: a file if the part is named after one, or else
+// a MIME entity with a header of its own.
 func (l *leaf) signedContent(b []byte) {
-	switch l.der.kind {
-	case derSigned:
+	switch {
+	case l.der.kind == derCompressed:
+		l.pack(b)
+	case l.fileNames != nil:
+		if l.file == nil {
+			l.file = l.newChild(Part{Names: l.fileNames, Attached: true, Encoding: cms.Encoding})
+		}
+		if l.file != nil {
+			l.file.write(b)
+		}
+	default:
 		l.openSigned()
 		l.signed.write(b)
-	case derCompressed:
-		if !l.cut {
-			l.packed, b = appendHeld(l.packed, b, inflated, l.p.Hold)
-			l.cut = len(b) > 0
-		}
+	}
+}
+
+// holdEnvelope holds the octets around a signed file. They become a part of their own, so that they can be
+// searched without finding the file again, cut into pieces.
+func (l *leaf) holdEnvelope(b []byte) {
+	switch {
+	case l.der.kind > derSigned && !l.der.content:
+		l.packed = l.packed[:0] // it is no signed file after all
+	case l.der.kind <= derSigned && l.tools.armour.state == armourNone:
+		l.pack(b)
+	}
+}
+
+func (l *leaf) pack(b []byte) {
+	if !l.cut {
+		l.packed, b = appendHeld(l.packed, b, inflated, l.p.Hold)
+		l.cut = len(b) > 0
+	}
+}
+
+// closeSigned ends a PKCS #7 object.
+func (l *leaf) closeSigned() {
+	l.tools.armour.close()
+	l.der.close(nil)
+	l.defects(l.der.defects())
+	if l.file != nil {
+		l.file.close()
+	}
+	switch {
+	case len(l.packed) == 0:
+	case l.der.kind == derCompressed:
+		l.inflate()
+	default:
+		l.openChild(Part{Encoding: cms.Encoding})
+		l.childData(l.packed)
+		l.closeChild(nil)
+	}
+	if l.cut {
+		l.p.defect(l.part, Defect{RuleOutput, Exhausted, "S/MIME"})
+	}
+	unhold(l.packed, l.p.Hold)
+	if l.signed != nil {
+		l.signed.close()
 	}
 }
 
@@ -45,15 +94,11 @@ var errInflated = errors.New("more than may be inflated")
 
 // inflate parses the entity in compressed data (RFC 3274), as far as it is complete.
 func (l *leaf) inflate() {
-	err := l.inflateZlib()
-	if l.cut || err == errInflated {
-		l.p.defect(l.part, Defect{RuleOutput, Exhausted, "S/MIME"})
-	}
-	if err != nil && err != errInflated {
+	if err := l.inflateZlib(); err == errInflated {
+		l.cut = true
+	} else if err != nil {
 		l.p.defect(l.part, Defect{RuleSMIME, Middle, "broken"})
 	}
-	unhold(l.packed, l.p.Hold)
-	l.packed = nil
 }
 
 // inflateZlib decompresses a zlib stream (RFC 1950), or the beginning of one.

@@ -14,7 +14,7 @@ type Limits struct {
 	RatioFrom  int64         // bytes: 32 MiB
 	Depth      int           // containers in containers: 8
 	Entries    int           // members of all containers: 10,000
-	Time       time.Duration // for decoders, not counting waits for a processor: 5 s
+	Time       time.Duration // for decoders, not counting waits for a processor: 30 s
 	Memory     int64         // bytes of decoders and held containers: 128 MiB
 	Held       int64         // bytes of one container held for random access: 40 MiB
 	Dictionary int64         // bytes of one dictionary or window: 64 MiB
@@ -24,6 +24,7 @@ type Limits struct {
 // Output is 20 times a large message, and no good mail is known to reach it. A
 // blank bitmap exceeds Ratio by far, but is smaller than RatioFrom. Held is the
 // largest attachment of the largest message. xz -9 declares a Dictionary of 64 MiB.
+// Time is more than a Leaf takes at byteTime.
 func (l Limits) withDefaults() Limits {
 	return Limits{
 		Output:     cmp.Or(l.Output, 512<<20),
@@ -32,7 +33,7 @@ func (l Limits) withDefaults() Limits {
 		RatioFrom:  cmp.Or(l.RatioFrom, 32<<20),
 		Depth:      cmp.Or(l.Depth, 8),
 		Entries:    cmp.Or(l.Entries, 10_000),
-		Time:       cmp.Or(l.Time, 5*time.Second),
+		Time:       cmp.Or(l.Time, 30*time.Second),
 		Memory:     cmp.Or(l.Memory, 128<<20),
 		Held:       cmp.Or(l.Held, 40<<20),
 		Dictionary: cmp.Or(l.Dictionary, 64<<20),
@@ -40,7 +41,7 @@ func (l Limits) withDefaults() Limits {
 }
 
 // The time on a clock includes waiting for a processor, which is most of it on
-// a busy machine: good mail would be deferred just when there is much of it.
+// a busy machine: good mail would be refused just when there is much of it.
 // The CPU time of a thread does not help, since goroutines change threads. So
 // the time counted between two readings of the clock is limited to what the
 // work can have taken: byteTime for each byte, as the slowest decoder needs on
@@ -178,8 +179,8 @@ func (b *Budget) reserve(n int64) bool {
 	if b.end.Rule != "" {
 		return false
 	}
-	if n > b.Limits.Memory-b.used {
-		b.exhaust(RuleMemory, Strained, "message")
+	if n > b.room() {
+		b.exhaust(RuleMemory, Exhausted, "message")
 		return false
 	}
 	if need := b.used + n - b.taken; need > 0 && b.memory != nil {
@@ -201,7 +202,15 @@ func (b *Budget) reserve(n int64) bool {
 // tryReserve is like reserve, for memory that is not essential: if the message's own
 // limit does not allow it, tryReserve returns false, but the budget is not exhausted.
 func (b *Budget) tryReserve(n int64) bool {
-	return n <= b.Limits.Memory-b.used && b.reserve(n)
+	return n <= b.room() && b.reserve(n)
+}
+
+// room returns how many more bytes the message could have if it were alone.
+func (b *Budget) room() int64 {
+	if b.memory == nil {
+		return b.Limits.Memory - b.used
+	}
+	return min(b.Limits.Memory, b.memory.limit.Load()/grantSize*grantSize) - b.used
 }
 
 // free releases n reserved bytes.
@@ -221,7 +230,7 @@ func (b *Budget) Hold(n int64) (Note, bool) {
 		b.free(-n)
 		return Note{}, true
 	}
-	ok := b.tryReserve(n)
+	ok := n <= b.Limits.Memory-b.used && b.reserve(n)
 	return b.end, ok
 }
 
@@ -242,7 +251,7 @@ func (b *Budget) inTime() bool {
 		b.tick()
 	}
 	if b.spent > b.Limits.Time {
-		b.exhaust(RuleTime, Strained, "")
+		b.exhaust(RuleTime, Exhausted, "")
 	}
 	return b.end.Rule == ""
 }

@@ -22,7 +22,7 @@ func TestLimits(t *testing.T) {
 		"output": {Limits{Output: 100_000}, Note{RuleOutput, Exhausted, "all"}},
 		"leaf":   {Limits{Leaf: 100_000}, Note{RuleOutput, Exhausted, "one"}},
 		"ratio":  {Limits{RatioFrom: 1000, Ratio: 1}, Note{RuleBomb, Exhausted, "ratio"}},
-		"memory": {Limits{Memory: 100_000}, Note{RuleMemory, Strained, "message"}},
+		"memory": {Limits{Memory: 100_000}, Note{RuleMemory, Exhausted, "message"}},
 	} {
 		r := read(t, TypeGzip, "", packed, 0, c.l)
 		if len(r.notes) != 1 || r.notes[0] != c.want {
@@ -83,7 +83,7 @@ func TestTime(t *testing.T) {
 	const octets = 1_000_000 // at least 0.1 s
 	var now time.Time
 	for limit, want := range map[time.Duration][]Note{
-		100 * time.Millisecond: {{RuleTime, Strained, ""}},
+		100 * time.Millisecond: {{RuleTime, Exhausted, ""}},
 		5 * time.Second:        nil,
 	} {
 		b := NewBudget(Limits{Time: limit}, nil, "")
@@ -277,8 +277,11 @@ func TestBudgetWaits(t *testing.T) {
 			t.Error("not served")
 		}
 		two.clock(true)
-		if two.reserve(1 << 20); two.end != (Note{RuleMemory, Strained, "all"}) || two.spent > 0 {
+		if two.reserve(1 << 19); two.end != (Note{RuleMemory, Strained, "all"}) || two.spent > 0 {
 			t.Errorf("ended with %v after %v", two.end, two.spent)
+		}
+		if one.reserve(1 << 20); one.end != (Note{RuleMemory, Exhausted, "message"}) {
+			t.Errorf("more than all messages have: ended with %v", one.end)
 		}
 		one.Release()
 		two.Release()

@@ -174,7 +174,7 @@ func (c *carver) emitMarks(b []byte, k carving) {
 	n := 0
 	for at := range places(b, k.mark) {
 		if k.valid(b[at:]) {
-			c.emit(b[at:], at, k.kind)
+			c.emit(b[at:], at, k.kind, false)
 			n++
 		}
 		if n == carveMost {
@@ -204,17 +204,20 @@ func (c *carver) emitZips(b []byte) {
 		// Some programs ignore the local headers.
 		c.out.note(RuleMismatch, Ambiguous, "header")
 	}
-	type part struct{ from, to int }
+	type part struct {
+		from, to int
+		cut      bool
+	}
 	var zips []part // from the last to the first
 	for to := len(b); start >= 0; start = zipStart(b, end) {
-		zips = append(zips, part{start, to})
+		zips = append(zips, part{start, to, isCut(b, end)})
 		if end = bytes.LastIndex(b[:start], []byte(sigEnd)); end < 0 || c.stores {
 			break
 		}
 		to = min(start, end+endSize+le16(b, end+20))
 	}
 	for _, z := range slices.Backward(zips) {
-		c.emit(b[z.from:z.to], z.from, "zip")
+		c.emit(b[z.from:z.to], z.from, "zip", z.cut)
 	}
 }
 
@@ -234,18 +237,33 @@ func zipStart(b []byte, end int) int {
 	return -1
 }
 
-// emit emits the container at an offset of the held bytes, but only once.
-func (c *carver) emit(content []byte, at int, kind string) {
+// isCut reports whether the end record at offset end of b leads to no first entry, as other bytes lie between the zip's own.
+// QUIRK: AutoCAD stores zips in records of 127 bytes, and databases store them in pages.
+func isCut(b []byte, end int) bool {
+	if end >= 20 && at(b, end-20, sigLocator64) {
+		return false
+	}
+	dir := int64(end) - int64(le32(b, end+12))
+	if dir < 0 || !validCentral(b[dir:]) {
+		return true
+	}
+	first := dir - int64(le32(b, end+16)) + int64(le32(b, int(dir)+42))
+	return first < 0 || first > dir || !validZip(b[first:])
+}
+
+// emit emits the container at an offset of the held bytes, but only once. One that is cut is a piece of the leaf,
+// and so is a compound file, which Office opens only at a file's beginning.
+func (c *carver) emit(content []byte, at int, kind string, cut bool) {
 	if c.done[at] {
 		return
 	}
 	c.done[at] = true
-	if c.program || c.inside {
+	if c.program || c.inside || cut {
 		c.out.note(RuleOverlay, Low, kind)
 	} else {
 		c.out.note(RulePolyglot, Middle, kind)
 	}
-	c.out.add(Member{Size: int64(len(content))}, content)
+	c.out.add(Member{Size: int64(len(content)), Piece: cut || kind == "ole2"}, content)
 }
 
 // validZip reports whether b begins with a local header as archivers write it: a

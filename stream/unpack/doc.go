@@ -33,10 +33,10 @@
 //	7z          sevenzip, sevendir (the directory), sevenfolder (the decoders)
 //	RAR         rar, rarblocks, rarwalk (finds data that needs too much memory)
 //	archives    tar
-//	Office      ole2 (the compound file), office (its streams), ovba, outlook,
+//	Office      ole2 (the compound file), office (its streams), ovba, vba, outlook,
 //	            slides, officelock, oleobject; ooxml, xlsb, wordfield, activemime;
 //	            rtf; sylk
-//	PDF         pdf, pdflex, pdfobject, pdfstream, pdffilter, pdfcrypt, pdfemit
+//	PDF         pdf, pdflex, pdfobject, pdfstream, pdffilter, pdfcrypt, pdflaunch, pdfemit
 //	text        contentline (calendars, contacts), shortcut, pgp
 //
 // Package rare reads containers that are rare in mail, such as disc images; rare.go connects

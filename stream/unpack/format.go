@@ -188,7 +188,7 @@ var formats = []format{
 	{"vmdk", famDisk, unsupported, "vmdk", []string{"KDMV", "# Disk DescriptorFile"}, isVMDK, noteOnly},
 	{"vdi", famDisk, unsupported, "vdi", nil, has(64, "\x7F\x10\xDA\xBE"), noteOnly},
 	{"qcow", famDisk, unsupported, "qcow qcow2", []string{"QFI\xFB"}, nil, noteOnly},
-	{TypeDisk, famDisk, unsupported, "img ima", nil, isDisk, noteOnly},
+	{TypeDisk, famDisk, unsupported, "img", nil, isDisk, noteOnly},
 	{"wim", famDisk, unsupported, "wim esd swm", []string{"MSWIM\x00\x00\x00"}, nil, noteOnly},
 	{"dmg", famDisk, unsupported, "dmg", []string{"encrcdsa", "cdsaencr", "koly\x00\x00\x00\x04"}, isBinary, noteOnly},
 	{"squashfs", famDisk, unsupported, "squashfs snap", []string{"hsqs", "sqsh"}, isBinary, noteOnly},
@@ -244,6 +244,7 @@ var formats = []format{
 	{"wmf", famImage, 0, "wmf", []string{"\xD7\xCD\xC6\x9A"}, nil, nil},
 	{"emf", famImage, 0, "emf", []string{"\x01\x00\x00\x00"}, has(40, " EMF"), nil},
 	{"jp2", famImage, 0, "jp2 j2k", []string{"\x00\x00\x00\x0CjP  ", "\xFF\x4F\xFF\x51"}, nil, nil},
+	{"erdas", famImage, 0, "", []string{"EHFA_HEADER_TAG"}, nil, nil}, // maps, named like disk images
 	{"jxl", famImage, 0, "jxl", []string{"\x00\x00\x00\x0CJXL "}, nil, nil},
 	{TypeHEIF, famImage, 0, "heic heif avif", nil, isHEIF, nil},
 	{TypeMP4, famMedia, 0, "mp4 m4a m4v mov 3gp", nil, func(h []byte) bool { return at(h, 4, "ftyp") && !isHEIF(h) }, nil},

@@ -10,7 +10,7 @@ import (
 // at any depth, by its content alone.
 func TestHostileDocuments(t *testing.T) {
 	hidden := string(payload)
-	auto := makeCFB(vbaFiles("", "Sub Document_Open()\r\nEnd Sub\r\n")...)
+	auto := makeCFB(vbaFiles("", "Sub Document_Open()\r\nShell x\r\nEnd Sub\r\n")...)
 	doc := func(part string) []byte {
 		return zipFile{entries: []zipEntry{
 			{name: "[Content_Types].xml", content: []byte(`<?xml version="1.0"?><Types/>`), method: 8},

@@ -3,20 +3,20 @@ package unpack
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // maxWait is the longest time that one message may wait for memory in total: 10 s.
-// Clients wait much longer for a reply to the end of data, and no decoder runs
-// that long.
+// Clients wait much longer for a reply to the end of data.
 const maxWait = 10 * time.Second
 
 // Memory limits the memory of all messages together. When it runs short, the
 // network that holds least is served first, so that a flood from one network
 // does not keep others waiting.
 type Memory struct {
-	mu    sync.Mutex // guards the fields below
-	limit int64
+	limit atomic.Int64 // changed under mu
+	mu    sync.Mutex   // guards the fields below
 	held  int64
 	nets  map[string]*share // networks that hold memory or wait for it
 	queue []*waiter         // in order of arrival
@@ -38,7 +38,9 @@ type waiter struct {
 
 // NewMemory returns a Memory of limit bytes.
 func NewMemory(limit int64) *Memory {
-	return &Memory{limit: limit, nets: make(map[string]*share)}
+	m := &Memory{nets: make(map[string]*share)}
+	m.SetLimit(limit)
+	return m
 }
 
 // SetLimit changes the limit. Memory that is already held may exceed it until
@@ -46,7 +48,7 @@ func NewMemory(limit int64) *Memory {
 func (m *Memory) SetLimit(limit int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.limit = limit
+	m.limit.Store(limit)
 	m.serve()
 }
 
@@ -61,7 +63,7 @@ func (m *Memory) Held() int64 {
 // returns the time that it waited, and whether it got the bytes.
 func (m *Memory) take(net string, n int64, wait time.Duration) (time.Duration, bool) {
 	m.mu.Lock()
-	if n > m.limit {
+	if n > m.limit.Load() {
 		m.mu.Unlock()
 		return 0, false
 	}
@@ -131,11 +133,11 @@ func (m *Memory) serve() {
 	for len(m.queue) > 0 {
 		least := -1
 		for i, w := range m.queue {
-			if w.n <= m.limit && (least < 0 || w.share.held < m.queue[least].share.held) {
+			if w.n <= m.limit.Load() && (least < 0 || w.share.held < m.queue[least].share.held) {
 				least = i // w.n may exceed a limit that was lowered
 			}
 		}
-		if least < 0 || m.queue[least].n > m.limit-m.held {
+		if least < 0 || m.queue[least].n > m.limit.Load()-m.held {
 			return
 		}
 		w := m.queue[least]

@@ -20,7 +20,7 @@ func readOLE2(out *emitter, data []byte) {
 	if c.odd {
 		out.unread("mini stream")
 	}
-	o := office{emitter: out, c: c, modules: make(map[int][]vbaModule)}
+	o := office{emitter: out, c: c, modules: make(map[int][]vbaModule), macros: macros{own: make(map[string]bool)}}
 	o.kind()
 	o.survey()
 	for i := range c.entries {
@@ -28,6 +28,8 @@ func readOLE2(out *emitter, data []byte) {
 			break
 		}
 	}
+	o.macros.partial = o.macros.partial || o.unreadModules != 0 || c.broken
+	o.macros.note(out)
 	if tail := data[c.end():]; len(bytes.Trim(tail, "\x00")) > 0 {
 		out.note(RuleOverlay, Low, "ole2")
 		out.add(Member{Size: int64(len(tail))}, tail)
@@ -44,6 +46,9 @@ type office struct {
 	mail    bool                // an Outlook message
 	modules map[int][]vbaModule // by the index of the storage VBA
 	inside  map[int][]int       // entries by storage
+
+	macros        macros
+	unreadModules int // listed, but not found yet
 }
 
 // officeKinds has the streams by which the kind of a file is recognised.
@@ -126,10 +131,16 @@ func (o *office) survey() {
 			o.note(RuleMacro, Middle, "")
 			o.read(n, ovbaSource, func(b []byte) {
 				dir, _ := decompressVBA(b, ovbaSource)
-				o.modules[n.parent] = vbaModules(dir)
+				modules, whole := vbaModules(dir)
+				for _, m := range modules {
+					o.macros.own[strings.ToLower(m.stream)] = true
+				}
+				o.modules[n.parent], o.macros.partial = modules, o.macros.partial || !whole
+				o.unreadModules += len(modules)
 			})
 		case "_vba_project":
 			o.note(RuleMacro, Middle, "")
+			o.read(n, ovbaSource, func(b []byte) { o.macros.inCompiled |= findCompiled(b) })
 			if o.modules[n.parent] == nil {
 				o.modules[n.parent] = []vbaModule{}
 			}
@@ -219,6 +230,7 @@ func (o *office) module(n *cfbNode, modules []vbaModule) {
 	for _, m := range modules {
 		if m.wide == n.name || m.stream == n.name {
 			offset = m.offset
+			o.unreadModules--
 			break
 		}
 	}
@@ -227,17 +239,13 @@ func (o *office) module(n *cfbNode, modules []vbaModule) {
 	}
 	defer o.b.free(2 * ovbaSource)
 	var source []byte
-	o.read(n, len(o.c.data), func(b []byte) { source = vbaSource(b, offset) })
+	whole := false
+	o.read(n, len(o.c.data), func(b []byte) { source, whole = vbaSource(b, offset) })
+	o.macros.partial = o.macros.partial || !whole
 	if len(source) == 0 {
 		return
 	}
-	auto, calls := judgeVBA(source)
-	if auto {
-		o.note(RuleAutoRun, Middle, "")
-	}
-	if calls {
-		o.note(RuleMacroCalls, Middle, "")
-	}
+	o.macros.read(source)
 	o.add(Member{Names: []string{n.name + ".bas"}, Size: int64(len(source)), Text: true}, source)
 }
 

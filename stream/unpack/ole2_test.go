@@ -61,7 +61,7 @@ func TestOLE2(t *testing.T) {
 		// vbaProject.bin of OOXML.
 		{"project alone", vbaFiles("", auto), []string{"type.kind:ole2", "office.macro", "office.autorun", "office.calls"}},
 		// The name continues on the next line.
-		{"continued", vbaFiles("", "Private Sub _\r\nDocument_Open()\r\n"), []string{"type.kind:ole2", "office.macro", "office.autorun"}},
+		{"continued", vbaFiles("", "Private Sub _\r\nDocument_Open()\r\n"), []string{"type.kind:ole2", "office.macro", "office.event"}},
 		// A call of a procedure with that name does not define one.
 		{"called", vbaFiles("", "x = \"autoopen\"\r\nEnd Sub\r\nAutoOpen\r\n"), []string{"type.kind:ole2", "office.macro"}},
 		{"excel 4", []cfbFile{{path: "Workbook", data: biff(0x85, "\x00\x00\x00\x00\x01\x01\x05\x00Macro", 0x18, "\x20\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00", 0x0A, "")}},
@@ -275,7 +275,7 @@ func FuzzOVBA(f *testing.F) {
 		if len(out) > 1<<16 {
 			t.Errorf("%d octets", len(out))
 		}
-		judgeVBA(out)
+		new(macros).read(out)
 		vbaModules(out)
 		data = data[:min(len(data), 3000)] // what surely fits a chunk
 		if back, ok := decompressVBA(compressVBA(data), 1<<30); len(data) > 0 && (!ok || !bytes.Equal(back, data)) {

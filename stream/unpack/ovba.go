@@ -1,10 +1,6 @@
 package unpack
 
-import (
-	"bytes"
-	"slices"
-	"strings"
-)
+import "bytes"
 
 // Visual Basic keeps the source of a macro compressed, after its compiled form
 // ([MS-OVBA] section 2.4.1).
@@ -92,9 +88,9 @@ type vbaModule struct {
 }
 
 // vbaModules parses the decompressed dir stream ([MS-OVBA] section 2.3.4.2):
-// records of an id, a size, and that many bytes.
-func vbaModules(dir []byte) []vbaModule {
-	var list []vbaModule
+// records of an id, a size, and that many bytes. whole is set if these modules are all the code that the project has or loads.
+func vbaModules(dir []byte) (list []vbaModule, whole bool) {
+	loads := false
 	var m vbaModule
 	for len(dir) >= 6 {
 		id, size := le16(dir, 0), int64(le32(dir, 2))
@@ -107,6 +103,12 @@ func vbaModules(dir []byte) []vbaModule {
 		body := dir[6 : 6+size]
 		dir = dir[6+size:]
 		switch id {
+		case 0x000D: // REFERENCEREGISTERED: a library, and its path
+			loads = loads || bytes.Contains(body, []byte(`#\\`))
+		case 0x000E: // REFERENCEPROJECT; each document of Word refers to its user's template
+			loads = loads || !bytes.HasPrefix(body, []byte("\x09\x00\x00\x00*\\CNormal\x09\x00\x00\x00*\\CNormal"))
+		case 0x0010: // the end
+			whole = true
 		case 0x0019: // MODULENAME
 			m = vbaModule{offset: -1}
 		case 0x001A: // MODULESTREAMNAME
@@ -122,96 +124,22 @@ func vbaModules(dir []byte) []vbaModule {
 			m = vbaModule{offset: -1}
 		}
 	}
-	return list
+	return list, whole && !loads
 }
 
 // vbaSource returns the source in a module's stream. If it is not at the
 // offset, it is found by the word Attribute, which begins every source and is
-// still visible after compression.
-func vbaSource(stream []byte, offset int) []byte {
+// still visible after compression. whole is set if it is at the offset, and undamaged.
+func vbaSource(stream []byte, offset int) (source []byte, whole bool) {
 	if offset >= 0 && offset < len(stream) {
-		if source, _ := decompressVBA(stream[offset:], ovbaSource); len(source) > 0 {
-			return source
+		if source, whole = decompressVBA(stream[offset:], ovbaSource); len(source) > 0 {
+			return source, whole
 		}
 	}
 	at := bytes.Index(stream, []byte("\x00Attribut"))
 	if at < 3 {
-		return nil
+		return nil, false
 	}
-	source, _ := decompressVBA(stream[at-3:], ovbaSource)
-	return source
-}
-
-func wordSet(words string) map[string]bool {
-	set := make(map[string]bool)
-	for word := range strings.FieldsSeq(words) {
-		set[word] = true
-	}
-	return set
-}
-
-// vbaAuto has the procedures that an Office program runs by itself, in lower
-// case.
-var vbaAuto = wordSet(`
-	autoexec autoopen autonew autoclose autoexit auto_open auto_close auto_activate auto_deactivate
-	document_open document_close document_new document_beforeclose document_change document_contentcontrolonenter
-	documentopen documentclose documentnew documentbeforeclose
-	workbook_open workbook_activate workbook_deactivate workbook_close workbook_beforeclose workbook_beforesave
-	workbook_windowactivate workbookopen
-	worksheet_activate worksheet_calculate worksheet_change worksheet_selectionchange
-	onslidshowpagechange onslideshowpagechange onslideshowterminate presentation_open presentation_close
-	application_startup application_quit application_newmail application_newmailex
-	inkpicture1_painted inkpicture1_painting`)
-
-// vbaAutoSuffixes are the endings of procedures that run as soon as a document
-// shows a control.
-var vbaAutoSuffixes = strings.Fields(`
-	_painted _painting _layout _resize _gotfocus _lostfocus _mousehover _mouseenter _mouseleave
-	_onconnecting _beforenavigate2 _navigatecomplete2 _documentcomplete _downloadbegin _downloadcomplete
-	_filedownload _titlechange _progresschange _statustextchange _windowstatechange`)
-
-// vbaCalls has words with which a macro uses other programs or the system, in
-// lower case.
-var vbaCalls = wordSet(`
-	shell createobject getobject callbyname shellexecute shellexecutea urldownloadtofile urldownloadtofilea
-	virtualalloc virtualallocex rtlmovememory createthread createremotethread winexec executeexcel4macro
-	adodb wscript powershell winmgmts xmlhttp winhttprequest environ macscript callwindowproca
-	enumsystemlocalesa declare`)
-
-// judgeVBA reports whether source has a procedure that runs by itself, and
-// whether it uses other programs or the system.
-func judgeVBA(source []byte) (auto, calls bool) {
-	source = bytes.ToLower(source)
-	// A blank and an underscore at the end of a line join it with the next.
-	for _, joint := range []string{" _\r\n", " _\n", " _\r"} {
-		source = bytes.ReplaceAll(source, []byte(joint), []byte(" "))
-	}
-	procedure := false // the word before was Sub or Function
-	for len(source) > 0 {
-		n := 0
-		for n < len(source) && isVBAWord(source[n]) {
-			n++
-		}
-		if n == 0 {
-			procedure = procedure && (source[0] == ' ' || source[0] == '\t')
-			source = source[1:]
-			continue
-		}
-		word := source[:n]
-		source = source[n:]
-		auto = auto || procedure && vbaRunsAlone(word)
-		calls = calls || vbaCalls[string(word)]
-		procedure = string(word) == "sub" || string(word) == "function"
-	}
-	return auto, calls
-}
-
-func isVBAWord(c byte) bool {
-	return isLower(c) || c >= '0' && c <= '9' || c == '_' || c >= 0x80
-}
-
-func vbaRunsAlone(word []byte) bool {
-	return vbaAuto[string(word)] || slices.ContainsFunc(vbaAutoSuffixes, func(end string) bool {
-		return len(word) > len(end) && string(word[len(word)-len(end):]) == end
-	})
+	source, _ = decompressVBA(stream[at-3:], ovbaSource)
+	return source, false
 }

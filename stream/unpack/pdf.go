@@ -77,6 +77,8 @@ type pdf struct {
 	forms   []int // objects that are XFA forms
 	files   []pdfFile
 
+	launches pdfLaunches
+
 	encrypt    bool
 	encryptAt  int        // offset of the dictionary in a trailer, 0: none
 	encryptRef []int      // objects that may be the dictionary
@@ -107,6 +109,7 @@ func readPDF(out *emitter, data []byte) {
 	}
 	p.unlock()
 	p.objectStreams()
+	p.noteLaunches()
 	p.emit()
 	if p.work <= 0 {
 		out.broken("overlap")

@@ -17,6 +17,8 @@ type pdfDict struct {
 	f, uf   pdfValue
 	files   []int // objects in /EF
 	id      []byte
+	launch  bool // it is an action that opens targets
+	targets []pdfTarget
 }
 
 // A pdfFilter is one of a stream's filters: its name, or the number of an
@@ -43,6 +45,7 @@ type pdfObject struct {
 	deep     int  // open ones that are nested too deeply to be read
 	stream   bool // it ended where the data of a stream begins
 	ended    bool
+	afterS   bool // the last token was /S, which has the type of an action
 }
 
 // object reads one object at an offset of b, which is the file or an object
@@ -55,6 +58,7 @@ func (p *pdf) object(b []byte, at, num, gen int, packed bool) {
 		switch t.kind {
 		case pdfDictOpen:
 			d := o.dict()
+			p.launches.define(num, d.targets)
 			if top = &d; num == 0 && !packed || d.kind == "XRef" {
 				p.addID(d.id)
 			}
@@ -94,6 +98,9 @@ func (o *pdfObject) next() pdfToken {
 			}
 		case pdfName:
 			o.p.noteName(t.text)
+			if string(t.text) == "Launch" && (o.afterS || o.depth == 0) { // /S can refer to an object that is only a name
+				o.p.launches.count++
+			}
 		case pdfWord:
 			word := string(t.text)
 			o.stream = word == "stream" && o.num > 0 && !o.packed
@@ -101,6 +108,7 @@ func (o *pdfObject) next() pdfToken {
 				return pdfToken{}
 			}
 		}
+		o.afterS = t.kind == pdfName && string(t.text) == "S" || o.afterS && t.kind == pdfWord // some readers skip junk
 		return t
 	}
 	return pdfToken{}
@@ -118,10 +126,17 @@ func (o *pdfObject) dict() pdfDict {
 			if len(d.files) > 0 && len(o.p.files) < pdfKept && o.p.room() {
 				o.p.files = append(o.p.files, pdfFile{objects: d.files, names: [2]pdfValue{d.uf, d.f}})
 			}
+			if len(d.files) > 0 || t.kind != pdfDictClose && len(d.targets) > 0 {
+				o.p.addTarget(&d, pdfTarget{}) // it may not be what its name says
+			}
+			if d.launch {
+				o.p.launches.addAction(d.targets)
+			}
 			return d
 		case t.kind == pdfName && valued:
 			key, valued = cmp.Or(pdfKeys[string(t.text)], "-"), false
 		default:
+			d.launch = d.launch || key == "S" && t.kind == pdfName && string(t.text) == "Launch"
 			o.take(&d, key, t)
 			valued = true
 		}
@@ -144,6 +159,8 @@ func (o *pdfObject) take(d *pdfDict, key string, t pdfToken) {
 		}
 		if in := o.dict(); (key == "DecodeParms" || key == "DP") && len(d.parms) < pdfFilters {
 			d.parms = append(d.parms, in.own)
+		} else if namesFile(key) {
+			d.targets = append(d.targets, in.targets...)
 		}
 	case t.kind == pdfName && key == "Type":
 		d.kind = string(t.text)
@@ -183,13 +200,11 @@ func (p *pdf) addID(id []byte) {
 	}
 }
 
-// noteName notes what a name such as /Launch says about the file, wherever it is.
+// noteName notes what a name such as /JavaScript says about the file, wherever it is.
 func (p *pdf) noteName(name []byte) {
 	switch string(name) {
 	case "JS", "JavaScript":
 		p.out.note(RulePDFScript, Middle, "")
-	case "Launch":
-		p.out.note(RulePDFLaunch, Middle, "")
 	case "OpenAction", "AA":
 		p.out.note(RulePDFAction, Low, "")
 	case "EmbeddedFile", "EmbeddedFiles":
@@ -205,7 +220,7 @@ func (p *pdf) noteName(name []byte) {
 var pdfKeys = func() map[string]string {
 	m := make(map[string]string)
 	for _, key := range []string{"Type", "Filter", "F", "UF", "EF", "Length", "First", "URI", "JS", "XFA", "ID", "Encrypt",
-		"DecodeParms", "DP", "Predictor", "Colors", "BitsPerComponent", "Columns", "EarlyChange", "DOS", "Mac", "Unix"} {
+		"DecodeParms", "DP", "Predictor", "Colors", "BitsPerComponent", "Columns", "EarlyChange", "DOS", "Mac", "Unix", "Win", "S"} {
 		m[key] = key
 	}
 	return m
@@ -233,6 +248,9 @@ func (d *pdfDict) integer(key string, n int) {
 
 // reference stores a reference to object num as the value of a key.
 func (p *pdf) reference(d *pdfDict, key string, num int) {
+	if namesFile(key) {
+		p.addTarget(d, pdfTarget{ref: num})
+	}
 	var list *[]int
 	switch key {
 	case "EF":
@@ -304,8 +322,10 @@ func (o *pdfObject) text(d *pdfDict, key string, t pdfToken) {
 		list = &o.p.scripts
 	case "UF":
 		d.uf = o.value(t)
+		o.p.addTarget(d, pdfTarget{name: d.uf})
 	case "F", "DOS", "Mac", "Unix":
 		d.f = o.value(t)
+		o.p.addTarget(d, pdfTarget{name: d.f})
 		if bytes.Contains(t.text, []byte("://")) {
 			list = &o.p.uris // the target of SubmitForm, or a file on a server
 		}

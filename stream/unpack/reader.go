@@ -50,7 +50,7 @@ const (
 	Middle                   // scored
 	Ambiguous                // programs may see different content
 	Exhausted                // the same content would exhaust a budget again
-	Strained                 // time or memory ran out, which depends on load
+	Strained                 // other messages hold the memory
 	Unsupported              // the content was not read
 	Failed                   // an error in Sluice: the content is unknown
 )
@@ -79,7 +79,7 @@ const (
 	RuleKind          = "type.kind"    // the Detail is the kind of a compound file or document
 	RuleOverlay       = "type.overlay" // bytes after the end of the format
 	RuleMacro         = "office.macro"
-	RuleAutoRun       = "office.autorun" // a macro that runs by itself
+	RuleAutoRun       = "office.autorun" // a macro that runs by itself, and can do harm
 	RuleMacroCalls    = "office.calls"   // a macro that uses other programs or the system
 	RuleExternal      = "office.external"
 	RuleDDE           = "office.dde"
@@ -90,4 +90,7 @@ const (
 	RulePDFFile       = "pdf.file"
 	RulePDFAction     = "pdf.action" // something happens when a page or the document is opened
 	RulePDFForm       = "pdf.form"   // an XFA form
+
+	ruleEvent   = "office.event" // a macro that runs by itself, and stays within its document
+	rulePDFLink = "pdf.link"     // a link that opens another document
 )

@@ -20,7 +20,7 @@ func slideRecord(packed bool, file []byte) []byte {
 
 func TestSlides(t *testing.T) {
 	smtptest.Long(t)
-	inner := makeCFB(vbaFiles("", "Sub Auto_Open()\r\nEnd Sub\r\n")...)
+	inner := makeCFB(vbaFiles("", "Sub Auto_Open()\r\nShell x\r\nEnd Sub\r\n")...)
 	word := "\x11\x10" // ends the stream, with nothing behind it
 	for name, stream := range map[string][]byte{
 		"packed":     slideRecord(true, inner),

@@ -59,6 +59,7 @@ type zipReader struct {
 	further  int     // directories read that only an end record points to
 	again    map[zipPlace]struct{}
 	buf      []byte // of a header
+	spanned  bool   // it begins like the first of several volumes
 	inPDF    bool   // the zip is in a PDF
 }
 
@@ -161,9 +162,7 @@ func (z *zipReader) gap(sig string) bool {
 	switch {
 	case z.offset() == 0 && (sig == sigDescriptor || sig == "PK00"):
 		// Split archives begin with one of these, and so do some archives with a single volume.
-		if sig == sigDescriptor {
-			z.out.note(RuleSplit, Unsupported, "")
-		}
+		z.spanned = sig == sigDescriptor
 		_, _ = z.r.Discard(4)
 		return true
 	case len(z.rows) == 0 && len(z.ends) == 0:
@@ -444,6 +443,9 @@ func (z *zipReader) descriptor(known bool, sum uint32, packed, unpacked int64) {
 // tail looks for another end record near the end, where some programs look first.
 func (z *zipReader) tail() {
 	k := z.out.kept
+	if z.spanned && len(z.ends) == 0 {
+		z.out.note(RuleSplit, Unsupported, "")
+	}
 	if len(z.dir) > 0 || len(z.ends) == 0 {
 		if len(z.rows) == 0 && len(z.dir) == 0 {
 			z.out.broken("header")

@@ -150,8 +150,8 @@ var (
 		"the message is [quarantined at its sender](../quarantine.md#quarantine-at-the-sender). A page and a contact are added as in rejections",
 		"the recipient releases it, or allows the sender")
 	ReplyDeferred = own(451, "4.7.1", "[<rule>] <file>: Try again later",
-		"a rule defers the message. Its own `text` replaces `Try again later`, and a file is named as in rejections. Reasons: an antivirus engine did not answer or could not scan everything (`antivirus.quorum`, `antivirus.unscannable`); unpacking took too much time or memory (`limit.time`, `limit.memory`); no quarantine is set; or the policy chose another server, or other tags, when [a message larger than the window](../delivery-guarantee.md#a-large-message) was already on its way. The next attempt follows that choice",
-		"check the engine. For time and memory, none: the next attempt may succeed")
+		"a rule defers the message. Its own `text` replaces `Try again later`, and a file is named as in rejections. Reasons: an antivirus engine did not answer or could not scan everything (`antivirus.quorum`, `antivirus.unscannable`); other messages hold the memory for unpacking (`limit.memory`); no quarantine is set; or the policy chose another server, or other tags, when [a message larger than the window](../delivery-guarantee.md#a-large-message) was already on its way. The next attempt follows that choice",
+		"check the engine. For memory, none: the next attempt may succeed")
 	ReplyNobodyYet = own(451, "4.5.1", "No recipient accepted yet, try again later",
 		"`DATA` without an accepted recipient, after some were deferred", "none")
 	ReplyNoClient = own(454, "4.7.1", "Relay access denied: not a known client",

@@ -94,8 +94,8 @@ var (
 	ambiguousArchive = &Reason{Why: "an archive in it shows different files to different programs", Helps: []Help{oneByOne}}
 	closedFile       = &Reason{Why: "a file in it could not be opened", Told: "A file in it could not be opened, so it could not be checked.",
 		Helps: []Help{SendLink}}
-	noTime       = &Reason{Why: "checking it took too long", Helps: []Help{wait}}
-	noMemory     = &Reason{Why: "there was no memory left to check it", Told: "It could not be checked just now.", Helps: []Help{wait}}
+	noTime       = &Reason{Why: "checking it took too long", Helps: tooMuchContent.Helps}
+	noMemory     = &Reason{Why: "there was no memory left to check it", Helps: tooMuchContent.Helps}
 	filePassword = &Reason{Why: "a file in it has a password, so it could not be checked",
 		Helps: []Help{{"Send it without a password", "Then it can be checked."}, SendLink}}
 	suspiciousFile = &Reason{Why: "a file in it is suspicious", Told: "A file in it looks like one that hides something.", Helps: []Help{AsPDF}}

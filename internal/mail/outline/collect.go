@@ -8,6 +8,7 @@ import (
 
 	"sluice/filter"
 	"sluice/internal/filter/visible"
+	"sluice/internal/mail/cms"
 	"sluice/stream/mime"
 	"sluice/stream/wire"
 )
@@ -96,7 +97,7 @@ func isFile(p *filter.Part) bool {
 	switch {
 	case p.Kind != mime.Leaf || p.Made && !p.Carried:
 		return false
-	case p.MIME == nil:
+	case p.MIME == nil, p.MIME.Encoding == cms.Encoding:
 		return p.File() != p.Parent.File()
 	}
 	return len(p.Names) > 0 || p.MIME.Attached || !p.Text

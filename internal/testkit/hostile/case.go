@@ -40,7 +40,7 @@ var Cases = sync.OnceValue(func() []Case {
 		nestedCases(), externalCases(), charsetCases(), nameCases(), typeCases(),
 		zipCases(), zipLieCases(), polyglotCases(), archiveCases(), unsupportedCases(), encryptedCases(),
 		macroCases(), officeCases(), pdfCases(), htmlCases(), cryptoCases(), linkCases(),
-		viewCases(), programCases(), fileCases(), spellingCases(),
+		viewCases(), programCases(), fileCases(), spellingCases(), tradeCases(),
 	)
 })
 

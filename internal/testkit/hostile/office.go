@@ -284,7 +284,7 @@ func macroCases() []Case {
 	const table = "ID;PWXL;N;E\r\nO;E\r\nNN;NAuto_open;ER1C1;KOut Flank;F\r\nC;X1;Y1;K0;EEXEC(\"x\")\r\nE\r\n"
 	overrides := strings.Replace(contentTypes, "</Types>", `<Override PartName="/xl/macrosheets/sheet1.bin" ContentType="application/vnd.ms-excel.macrosheet"/></Types>`, 1)
 	return []Case{
-		{25, "auto-run in .ppt", file("a.ppt", slidesOf(bin("Sub Auto_Open()\r\nEnd Sub\r\n"), true)), auto},
+		{25, "auto-run in .ppt", file("a.ppt", slidesOf(bin("Sub Auto_Open()\r\nShell x\r\nEnd Sub\r\n"), true)), auto},
 		{25, "macro in .ppt, not packed", file("a.ppt", slidesOf(bin(macroPlain), false)), noted("office.macro")},
 		{25, "table as text", file("a.slk", []byte(table)), auto},
 		{25, "table as text, under another name", file("a.xls", []byte(strings.ReplaceAll(table, "\r\n", "\r"))), auto},
@@ -294,9 +294,9 @@ func macroCases() []Case {
 			zipEntry{name: "xl/workbook.bin", data: xlsbOf("_xlnm.Auto_Open"), method: deflated})), refused("office.autorun", "office.macro")},
 		{25, "macro", file("a.doc", doc(macroPlain)), noted("office.macro")},
 		{25, "auto-run macro", file("a.doc", doc(macroAuto)), auto},
-		{25, "auto-run, other case", file("a.doc", doc("sub AUTO_OPEN\r\nEnd Sub\r\n")), auto},
-		{25, "auto-run, Document_Open", file("a.doc", doc("Private Sub Document_Open()\r\nEnd Sub\r\n")), auto},
-		{25, "auto-run, Workbook_Open", file("a.xls", compoundOf(append([]compoundFile{{"Workbook", biffSheet()}}, macros("_VBA_PROJECT_CUR/", "Sub Workbook_Open()\r\nEnd Sub\r\n")...)...)), auto},
+		{25, "auto-run, other case", file("a.doc", doc("sub AUTO_OPEN\r\nShell x\r\nEnd Sub\r\n")), auto},
+		{25, "auto-run, Document_Open", file("a.doc", doc("Private Sub Document_Open()\r\nShell x\r\nEnd Sub\r\n")), auto},
+		{25, "auto-run, Workbook_Open", file("a.xls", compoundOf(append([]compoundFile{{"Workbook", biffSheet()}}, macros("_VBA_PROJECT_CUR/", "Sub Workbook_Open()\r\nShell x\r\nEnd Sub\r\n")...)...)), auto},
 		{25, "auto-run in .docm", file("a.docm", wordOf("", zipEntry{name: "word/vbaProject.bin", data: bin(macroAuto), method: deflated})), auto},
 		{25, "macro renamed .docx", file("a.docx", wordOf("", zipEntry{name: "word/vbaProject.bin", data: bin(macroPlain), method: deflated})), noted("office.macro")},
 		{25, "project under another name", file("a.docx", wordOf("", zipEntry{name: "word/media/image1.png", data: bin(macroAuto), method: deflated})), auto},

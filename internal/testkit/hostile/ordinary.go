@@ -16,7 +16,7 @@ type OrdinaryCase struct {
 
 // Ordinary returns good messages that must be delivered without a tag.
 func Ordinary() []OrdinaryCase {
-	return slices.Concat(largeFiles(), sourceFiles(), documentFiles(), pictureFiles())
+	return slices.Concat(largeFiles(), sourceFiles(), documentFiles(), pictureFiles(), tradeFiles())
 }
 
 // logLines returns n lines of a log, which can be compressed to a twentieth.

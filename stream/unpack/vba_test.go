@@ -1,0 +1,66 @@
+package unpack
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestMacrosThatRunByThemselves(t *testing.T) {
+	for want, bodies := range map[string][]string{
+		"office.event": {
+			`If Target.Column = 2 Then Cells(Target.Row, 3).Value = Now`,
+			`MsgBox "Open the ""Shell"" sheet, then run the check" ' declare and save as agreed`,
+			`Cells(1, 1) = Environ("USERNAME") & Chr(10) & Chr(13) & Chr(34) & Chr(64 + n)`,
+			`Dim name As String: Dim c As New Collection: Set m = New Module1: c.Add name`,
+			`Set d = CreateObject("Scripting.Dictionary")`,
+			"Workbooks.Add\nSheets.Add After:=Sheets(1)\nThisWorkbook.Save\nThisWorkbook.Close SaveChanges:=False",
+		},
+		"office.autorun": {
+			`x = "it's": VBA.Shell$ y`, `x = [a']: Shell y`, "' a comment _\nShell y", "x = 1:\xa0Shell y",
+			`Set d = CreateObject("Scripting.Dictionary" & x)`, `Dim w As New WshNetwork`, "Set w = New _\n  Forms.Module1",
+			`Application.Run x`, `Open x For Binary As #1`, `If y Then Name a As b`, `FileCopy a, b`, `ThisWorkbook.SaveAs x`,
+			`book.Close True, x`, "Workbooks _\n  .Add(x)", "With Workbooks\n.Open x\nEnd With", `ThisWorkbook.FollowHyperlink x`,
+			`Range("A1").Formula = "=WEBSERVICE(B1)"`, `x = Dir("\\x.test\a")`, `Me.VBProject.VBComponents(1).CodeModule.AddFromString x`,
+		},
+		"office.autorun:disguised": {
+			`x = Chr(99) & Chr$(109) & ChrW(&H64)`, `x = x & Chr(b(i) Xor 7)`, `x = StrReverse("dmc")`, `x = "` + strings.Repeat("TVqQ", 60) + `"`,
+		},
+	} {
+		for _, body := range bodies {
+			file := makeCFB(vbaFiles("", "Sub Workbook_Open()\r\n"+body+"\r\nEnd Sub\r\n")...)
+			if got := tellAll(t, openOLE2, file, 0).rules(); !slices.Contains(got, want) {
+				t.Errorf("%s: %v, want %s", body, got, want)
+			}
+		}
+	}
+}
+
+// A harmless source proves nothing if there may be other code.
+func TestMacrosWithOtherCode(t *testing.T) {
+	const compiled, dir, module = 0, 1, 2
+	prepend := func(records string) func([]byte) []byte {
+		return func(b []byte) []byte {
+			b, _ = decompressVBA(b, ovbaSource)
+			return compressVBA(append([]byte(records), b...))
+		}
+	}
+	for name, c := range map[string]struct {
+		stream int
+		change func([]byte) []byte
+		want   string
+	}{
+		"compiled from another source": {compiled, func(b []byte) []byte { return append(b, "\x05\x00Shell"...) }, "office.autorun:disguised"},
+		"damaged module":               {module, func(b []byte) []byte { return append(b, 0, 0, 0) }, "office.autorun:unread"},
+		"damaged list":                 {dir, func(b []byte) []byte { return b[:10] }, "office.autorun:unread"},
+		"missing module":               {dir, prepend("\x1A\x00\x01\x00\x00\x00M\x2B\x00\x00\x00\x00\x00"), "office.autorun:unread"},
+		"another project":              {dir, prepend("\x0E\x00\x08\x00\x00\x00\x04\x00\x00\x00*\\Cx"), "office.autorun:unread"},
+		"Word's template":              {dir, prepend("\x0E\x00\x1A\x00\x00\x00" + strings.Repeat("\x09\x00\x00\x00*\\CNormal", 2)), "office.event"},
+	} {
+		files := vbaFiles("", "Sub AutoOpen()\r\nEnd Sub\r\n")
+		files[c.stream].data = c.change(files[c.stream].data)
+		if got := tellAll(t, openOLE2, makeCFB(files...), 0).rules(); !slices.Contains(got, c.want) {
+			t.Errorf("%s: %v, want %s", name, got, c.want)
+		}
+	}
+}
