@@ -96,6 +96,9 @@ func (b *body) noted(n unpack.Note, place string) {
 		f.Class = policy.Ambiguous
 	case unpack.Exhausted:
 		f.Class = policy.OverLimit
+		if n.Rule != unpack.RuleBomb {
+			f.Text = catalog.TooMuchReply
+		}
 	case unpack.Strained:
 		f.Force = policy.Defer
 	}

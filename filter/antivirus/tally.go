@@ -2,6 +2,7 @@ package antivirus
 
 import (
 	"sluice/filter"
+	"sluice/internal/filter/catalog"
 	"sluice/policy"
 )
 
@@ -125,7 +126,7 @@ func (s *scanner) partOf(b *ballot) *filter.Part {
 func (b *ballot) unseen(f *policy.Finding) {
 	f.Force = policy.Defer
 	if b.lasting {
-		f.Force = policy.Reject
+		f.Force, f.Text = policy.Reject, catalog.TooMuchReply
 	}
 	if on := b.engine.onFailure; on != "" {
 		if f.Class = policy.Plain; on != policy.Closed {

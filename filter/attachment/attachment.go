@@ -56,6 +56,7 @@ type scanner struct {
 	shares  []share // of all recipients
 	said    []policy.Finding
 	discs   discs
+	notes   plainNotes
 }
 
 func (s *scanner) Write([]byte) {}
@@ -65,8 +66,10 @@ func (s *scanner) OpenPart(p *filter.Part) {
 	if !exists(p) {
 		return
 	}
-	for _, name := range p.Names {
-		s.judgeName(p, name)
+	if !s.openNote(p) {
+		for _, name := range p.Names {
+			s.judgeName(p, name)
+		}
 	}
 	for _, media := range p.Declared {
 		if p.Carried {
@@ -86,8 +89,11 @@ func (s *scanner) OpenPart(p *filter.Part) {
 	}
 }
 
-// PartData looks for disc images, which the first octets of a part do not show.
+// PartData looks for disc images and files in notes, which the first octets of a part do not show.
 func (s *scanner) PartData(p *filter.Part, b []byte) {
+	if s.notes.has(p) {
+		s.readNote(p, b)
+	}
 	if t := s.discs.read(p, b); t != "" {
 		s.judgeType(p, t)
 	}
@@ -101,6 +107,7 @@ func (s *scanner) ClosePart(p *filter.Part) {
 	if exists(p) {
 		s.judgeTypes(p)
 	}
+	delete(s.notes, p)
 }
 
 // judgeTypes checks the types that a part's octets show.
@@ -114,7 +121,19 @@ func (s *scanner) judgeTypes(p *filter.Part) {
 }
 
 func (s *scanner) judgeType(p *filter.Part, t unpack.Type) {
-	s.publishIf(banned, p, "", func(l *List) (string, bool) { return l.Type(t) })
+	s.ban(p, "", t == unpack.TypeOneNote && s.notes.has(p), func(l *List) (string, bool) { return l.Type(t) })
+}
+
+// ban refuses p for the lists that have it, and reports whether there are any. If p is harmless, an entry of the default
+// list only makes it unusual.
+func (s *scanner) ban(p *filter.Part, name string, harmless bool, refuses func(*List) (string, bool)) bool {
+	if harmless {
+		s.publishIf(unusual, p, name, refuses)
+	}
+	return s.publishIf(banned, p, name, func(l *List) (string, bool) {
+		word, refused := refuses(l)
+		return word, refused && (!harmless || l.chosen[word])
+	})
 }
 
 // pageTypes are types that pages may contain: code that they run, and a type with so short a
@@ -134,11 +153,8 @@ func (s *scanner) judgeName(p *filter.Part, name string) {
 		if p.MIME != nil {
 			refuses = func(l *List) (string, bool) { return l.AttachedExtension(ext) }
 		}
-		if cannotRun(p, ext) && !doubled(rest) {
-			s.publishIf(unusual, p, name, refuses)
-			refuses = func(l *List) (string, bool) { return l.extensions[ext], l.chosen[ext] }
-		}
-		if s.publishIf(banned, p, name, refuses) && doubled(rest) {
+		harmless := (cannotRun(p, ext) || ext == "one" && s.notes.has(p)) && !doubled(rest)
+		if s.ban(p, name, harmless, refuses) && doubled(rest) {
 			s.publishIf(double, p, name, refuses)
 		}
 		if p.MIME != nil {

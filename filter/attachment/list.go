@@ -41,7 +41,7 @@ type List struct {
 	extensions map[string]string
 	attached   map[string]string // extensions of files that are in no archive
 	hidden     map[string]string // extensions that Outlook hides; they are delivered
-	chosen     map[string]bool   // extensions that the settings ban: no content excuses them
+	chosen     map[string]bool   // details of what the settings ban: no content excuses them
 	media      map[string]string
 	patterns   []pattern              // of media types
 	types      map[unpack.Type]string // and groups
@@ -85,7 +85,9 @@ func ParseList(s Settings) (*List, error) {
 			p.banType(name)
 		}
 	}
-	p.choice("ban", s.Ban, func(ext string) { p.banExtension(ext); p.list.chosen[ext] = true }, p.banType)
+	p.choice("ban", s.Ban,
+		func(ext string) { p.banExtension(ext); p.list.chosen["extension "+ext] = true },
+		func(name string) { p.banType(name); p.list.chosen["type "+name] = true })
 	p.choice("allow", s.Allow, p.allowExtension, p.allowType)
 	if p.errors != nil {
 		return nil, p.errors

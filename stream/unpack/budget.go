@@ -78,6 +78,7 @@ type Budget struct {
 	entries int
 	rars    int // RAR decoders made
 	locks   int // documents on which Excel's default password was tried
+	matched int // bytes of macros that patterns were tried on
 	depth   int
 
 	now     func() time.Time

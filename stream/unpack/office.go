@@ -20,7 +20,7 @@ func readOLE2(out *emitter, data []byte) {
 	if c.odd {
 		out.unread("mini stream")
 	}
-	o := office{emitter: out, c: c, modules: make(map[int][]vbaModule), macros: macros{own: make(map[string]bool)}}
+	o := office{emitter: out, c: c, modules: make(map[int][]vbaModule), macros: macros{budget: out.b, own: make(map[string]bool)}}
 	o.kind()
 	o.survey()
 	for i := range c.entries {
@@ -253,7 +253,7 @@ func (o *office) module(n *cfbNode, modules []vbaModule) {
 // encryption. Its records ([MS-XLS] section 2.1.4) are an id, a size, and that many bytes.
 func (o *office) workbook(b []byte) {
 	o.links(b)
-	macro := false
+	macro, locked := false, false
 	for len(b) >= 4 {
 		id, end := le16(b, 0), min(4+le16(b, 2), len(b))
 		body := b[4:end]
@@ -269,7 +269,12 @@ func (o *office) workbook(b []byte) {
 				o.note(RuleAutoRun, Middle, "excel4")
 			}
 		case 0x002F: // FilePass
+			locked = true
 			o.note(RuleEncryptedDoc, Middle, "")
+		case 0x0809: // BOF is never encrypted. Excel may need no password, so a sheet of macros counts as one that runs.
+			if locked && le16(body, 2) == 0x0040 {
+				o.note(RuleAutoRun, Middle, "unread")
+			}
 		case 0x01AE: // SupBook
 			if linksProgram(body) {
 				o.note(RuleDDE, Middle, "")

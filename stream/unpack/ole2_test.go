@@ -67,6 +67,8 @@ func TestOLE2(t *testing.T) {
 		{"excel 4", []cfbFile{{path: "Workbook", data: biff(0x85, "\x00\x00\x00\x00\x01\x01\x05\x00Macro", 0x18, "\x20\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00", 0x0A, "")}},
 			[]string{"type.kind:xls", "office.macro:excel4", "office.autorun:excel4"}},
 		{"encrypted excel", []cfbFile{{path: "Workbook", data: biff(0x2F, "\x01\x00\x01\x00")}}, []string{"type.kind:xls", "encrypted.document"}},
+		{"encrypted excel 4", []cfbFile{{path: "Workbook", data: biff(0x2F, "\x01\x00\x01\x00", 0x809, "\x00\x06\x40\x00")}},
+			[]string{"type.kind:xls", "encrypted.document", "office.autorun:unread"}},
 		{"excel DDE", []cfbFile{{path: "Workbook", data: biff(0x1AE, "\x00\x00\x08\x00\x00cmd\x03/c x")}}, []string{"type.kind:xls", "office.dde"}},
 		{"excel DDE wide", []cfbFile{{path: "Workbook", data: biff(0x1AE, "\x00\x00\x03\x00\x01c\x00\x03\x00x\x00")}}, []string{"type.kind:xls", "office.dde"}},
 		{"other workbook", []cfbFile{{path: "Workbook", data: biff(0x1AE, "\x01\x00\x0E\x00\x00\x01\x01Cdata\x03my.xls")}}, []string{"type.kind:xls"}},
@@ -275,7 +277,7 @@ func FuzzOVBA(f *testing.F) {
 		if len(out) > 1<<16 {
 			t.Errorf("%d octets", len(out))
 		}
-		new(macros).read(out)
+		(&macros{budget: new(Budget)}).read(out)
 		vbaModules(out)
 		data = data[:min(len(data), 3000)] // what surely fits a chunk
 		if back, ok := decompressVBA(compressVBA(data), 1<<30); len(data) > 0 && (!ok || !bytes.Equal(back, data)) {

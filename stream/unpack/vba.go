@@ -89,6 +89,7 @@ func findCompiled(b []byte) (bits uint) {
 
 // macros has what the modules of a file can do together: a procedure in one calls those in others.
 type macros struct {
+	budget    *Budget
 	auto      bool // a procedure runs by itself
 	calls     bool
 	disguised bool
@@ -97,6 +98,17 @@ type macros struct {
 
 	// Office runs the compiled code, which need not be that of the source. These have a bit for each of vbaCompiled.
 	inSource, inCompiled uint
+}
+
+// vbaMatched bounds the code of a message that patterns are tried on: 256 KiB of strings and suspect lines. They are slow.
+const vbaMatched = 256 << 10
+
+func (m *macros) match(pattern *regexp.Regexp, b []byte) bool {
+	if m.budget.matched += len(b) + 1; m.budget.matched > vbaMatched {
+		m.partial = true
+		return false
+	}
+	return pattern.Match(b)
 }
 
 // note emits what follows from all modules.
@@ -122,7 +134,9 @@ func (m *macros) read(source []byte) {
 	m.inSource |= findCompiled(source)
 	var code []byte
 	for line := range bytes.FieldsFuncSeq(bytes.ToLower(source), func(r rune) bool { return r == '\r' || r == '\n' }) {
-		m.disguised = m.disguised || (len(line) > 200 || bytes.Contains(line, []byte("chr")) || bytes.Contains(line, []byte("reverse"))) && vbaDisguise.Match(line)
+		if !m.calls && (len(line) > 200 || bytes.Contains(line, []byte("chr")) || bytes.Contains(line, []byte("reverse"))) {
+			m.disguised = m.disguised || m.match(vbaDisguise, line)
+		}
 		code = bytes.TrimRight(m.appendCode(code, line), " \t")
 		if n := len(code); n > 1 && code[n-1] == '_' && !isVBAWord(code[n-2]) { // the next line continues it
 			code[n-1] = ' '
@@ -142,7 +156,7 @@ func (m *macros) appendCode(code, line []byte) []byte {
 		case i < 0:
 			return append(code, line...)
 		case line[i] == '[': // a name in brackets may have quotes, so the rest counts as both
-			m.calls = m.calls || vbaCommands.Match(line[i:])
+			m.calls = m.calls || m.match(vbaCommands, line[i:])
 			return append(code, line...)
 		case line[i] == '\'':
 			return append(code, line[:i]...)
@@ -152,7 +166,7 @@ func (m *macros) appendCode(code, line []byte) []byte {
 		if vbaTables[string(text)] && at(rest, 0, ")") {
 			code = bytes.TrimSuffix(code, []byte("createobject("))
 		}
-		m.calls = m.calls || vbaCommands.Match(text)
+		m.calls = m.calls || m.match(vbaCommands, text)
 		code, line = append(code, `""`...), rest
 	}
 }
@@ -172,7 +186,7 @@ func (m *macros) readCode(code []byte) {
 		for word := range bytes.FieldsFuncSeq(name, func(r rune) bool { return r == '.' || r >= 0x80 }) {
 			switch string(word) {
 			case "name", "close", "load", "add", "insert":
-				m.calls = m.calls || vbaStatements.Match(code)
+				m.calls = m.calls || m.match(vbaStatements, code)
 				code = nil // it is matched once
 			}
 			m.calls = m.calls || vbaCalls[string(word)]

@@ -23,6 +23,7 @@ func TestMacrosThatRunByThemselves(t *testing.T) {
 			`book.Close True, x`, "Workbooks _\n  .Add(x)", "With Workbooks\n.Open x\nEnd With", `ThisWorkbook.FollowHyperlink x`,
 			`Range("A1").Formula = "=WEBSERVICE(B1)"`, `x = Dir("\\x.test\a")`, `Me.VBProject.VBComponents(1).CodeModule.AddFromString x`,
 		},
+		"office.autorun:unread": {strings.Repeat(`x = "`+strings.Repeat("-", 127)+"\"\n", vbaMatched/128)},
 		"office.autorun:disguised": {
 			`x = Chr(99) & Chr$(109) & ChrW(&H64)`, `x = x & Chr(b(i) Xor 7)`, `x = StrReverse("dmc")`, `x = "` + strings.Repeat("TVqQ", 60) + `"`,
 		},
@@ -30,7 +31,7 @@ func TestMacrosThatRunByThemselves(t *testing.T) {
 		for _, body := range bodies {
 			file := makeCFB(vbaFiles("", "Sub Workbook_Open()\r\n"+body+"\r\nEnd Sub\r\n")...)
 			if got := tellAll(t, openOLE2, file, 0).rules(); !slices.Contains(got, want) {
-				t.Errorf("%s: %v, want %s", body, got, want)
+				t.Errorf("%.80s: %v, want %s", body, got, want)
 			}
 		}
 	}

@@ -2,6 +2,9 @@ package catalog
 
 import "sluice/policy"
 
+// TooMuchReply is the text of a refusal for a limit that each retry would meet again.
+const TooMuchReply = "Cannot be checked; send smaller files, or a link to them"
+
 // Content has the rules of the module content. Defects that good mail often has score nothing.
 var Content = Table{
 	// Structure. Mail that programs read differently is scored, as good mail rarely is.

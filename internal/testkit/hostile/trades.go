@@ -39,11 +39,19 @@ func drawingOf(entries ...zipEntry) []byte {
 	return append(b, make([]byte, 500)...)
 }
 
+// noteOf returns a section of OneNote with one stored file, and these octets across the end of its first 4 KiB.
+func noteOf(file, properties string) []byte {
+	b := fmt.Appendf(nil, "\xE4\x52\x5C\x7B\x8C\xD8\xA7\x4D\xAE\xB1\x53\x78\xD0\x29\x96\xD3%4078s%s", "", properties)
+	b = append(b, "\xE7\x16\xE3\xBD\x65\x26\x11\x45\xA4\xC4\x8D\x4D\x0B\x7A\x9E\xAC"...)
+	return slices.Concat(b, []byte{byte(len(file))}, make([]byte, 19), []byte(file))
+}
+
 // tradeFiles have a name or a form that is rejected elsewhere.
 func tradeFiles() []OrdinaryCase {
 	return []OrdinaryCase{
 		{"book with a quiz", Attach("guide.epub", zipOf(bookMark, quiz)), 1},
 		{"worksheet of GeoGebra", Attach("circle.ggb", zipOf(quiz)), 1},
+		{"notes with a picture and a site's name", Attach("may.one", noteOf("GIF89a", "a\x00.\x00c\x00o\x00m\x00")), 1},
 		{"old drawing", Attach("plan.dwg", drawingOf()), 0},
 		{"numbered scans", Attach("knee.zip", zipOf(zipEntry{name: "IM.001", data: dicom}, zipEntry{name: "2.IMA", data: dicom})), 1},
 		{"library of circuits", Attach("board.zip", zipOf(zipEntry{name: "parts.lib", data: logLines(2)})), 1},
@@ -63,6 +71,8 @@ func tradeCases() []Case {
 		{37, "book named zip", Attach("guide.zip", zipOf(bookMark, quiz)), banned},
 		{37, "zip named book", Attach("guide.epub", script), banned},
 		{37, "book with another script", Attach("guide.epub", zipOf(bookMark, zipEntry{name: "a.vbs", data: quiz.data})), banned},
+		{37, "notes with an attached file", Attach("may.one", noteOf("GIF89a", "\x9B\x1D\x00\x20")), banned},
+		{37, "notes with a stored script", Attach("may.one", noteOf("echo 1", "")), banned},
 		{37, "script in a drawing", Attach("plan.dwg", drawingOf(quiz)), banned},
 		{37, "closed zip behind a drawing", Attach("plan.dwg", append(make([]byte, 5000), zipOf(zipEntry{name: "a", data: dicom, method: 98})...)), refused("unpack.method")},
 		{37, "numbered archive", Attach("a.001", zipOf(zipEntry{name: "a", data: dicom})[:100]), refused("archive.volume")},
