@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/VictoriaMetrics/metrics"
+
+	"sluice/internal/mail/ipaddr"
 )
 
 // If a load balancer does not pass on the clients' addresses, all clients seem to have the
@@ -69,7 +71,7 @@ func (b *balancers) count(a netip.Addr, log *slog.Logger) {
 		b.since, b.from = time.Now(), map[netip.Addr]int{}
 	}
 	b.all++
-	if isPrivate(a) && (len(b.from) < mostPrivate || b.from[a] > 0) {
+	if ipaddr.IsPrivate(a) && (len(b.from) < mostPrivate || b.from[a] > 0) {
 		b.from[a]++
 	}
 	if b.all%judgedAfter == 0 {
@@ -108,12 +110,3 @@ func (b *balancers) judge(log *slog.Logger) {
 		clear(b.from)
 	}
 }
-
-// isPrivate reports whether an address is not public.
-func isPrivate(a netip.Addr) bool {
-	return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() || sharedSpace.Contains(a)
-}
-
-// sharedSpace is used between providers and their customers, and by some clouds for their nodes
-// (RFC 6598).
-var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")

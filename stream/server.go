@@ -20,6 +20,7 @@ import (
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/internal/cluster/hostaddr"
+	"sluice/internal/mail/ipaddr"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/upstream"
@@ -252,7 +253,7 @@ func (s *session) admit() bool {
 		s.turnAway(refusal)
 		return false
 	}
-	s.nameUnknown = peer.IsValid() && !isPrivate(peer) // others have no public name
+	s.nameUnknown = peer.IsValid() && !ipaddr.IsPrivate(peer) // others have no public name
 	s.recallName()
 	return true
 }

@@ -17,6 +17,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"sluice/internal/mail/ipaddr"
 )
 
 // Settings say which model is asked, and how much.
@@ -60,7 +62,7 @@ var privateEndings = []string{".localhost", ".local", ".internal", ".lan", ".hom
 func (s *Settings) IsPrivate() bool {
 	host := strings.ToLower(strings.TrimSuffix(s.URL.Hostname(), "."))
 	if a, err := netip.ParseAddr(host); err == nil {
-		return isPrivate(a)
+		return ipaddr.IsPrivate(a)
 	}
 	for _, ending := range privateEndings {
 		if strings.HasSuffix(host, ending) {
@@ -70,19 +72,11 @@ func (s *Settings) IsPrivate() bool {
 	return !strings.Contains(host, ".")
 }
 
-// sharedSpace has the addresses of RFC 6598, which VPNs and clusters use.
-var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
-
-func isPrivate(a netip.Addr) bool {
-	a = a.Unmap()
-	return a.IsLoopback() || a.IsPrivate() || a.IsLinkLocalUnicast() || sharedSpace.Contains(a)
-}
-
 var errClearText = errors.New("a key without TLS")
 
 // refusePublic is a Dialer's Control. A name that looks private may still lead to a public address.
 func refusePublic(_, address string, _ syscall.RawConn) error {
-	if a, err := netip.ParseAddrPort(address); err != nil || !isPrivate(a.Addr()) {
+	if a, err := netip.ParseAddrPort(address); err != nil || !ipaddr.IsPrivate(a.Addr()) {
 		return errClearText
 	}
 	return nil

@@ -384,7 +384,7 @@ func TestConnections(t *testing.T) {
 
 func TestAKeyWithoutTLSStaysInPrivateNetworks(t *testing.T) {
 	for host, private := range map[string]bool{
-		"127.0.0.1": true, "[::1]": true, "10.1.2.3": true, "100.64.0.1": true, "[fd00::1]": true,
+		"127.0.0.1": true, "[::1]": true, "10.1.2.3": true, "100.64.0.1": true, "[fd00::1]": true, "[::ffff:100.64.0.1]": true,
 		"192.0.2.1": false, "[2001:db8::1]": false, "[::ffff:192.0.2.1]": false,
 	} {
 		if err := refusePublic("tcp", host+":80", nil); (err == nil) != private {
