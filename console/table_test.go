@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"sluice/console/internal/mail"
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/settings"
@@ -114,7 +115,10 @@ func (w *world) fillMany(n int) {
 	}
 }
 
-func TestTableSaysWhatItLeavesOut(t *testing.T) {
+// Time is virtual, or a busy machine would use up the 2 s that a pod has for a search.
+func TestTableSaysWhatItLeavesOut(t *testing.T) { smtptest.Bubble(t, testTableSaysWhatItLeavesOut) }
+
+func testTableSaysWhatItLeavesOut(t *testing.T) {
 	w := newWorld(t)
 	w.keepReports()
 	w.fillMany(2 * mail.TableDepth)
