@@ -7,18 +7,22 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
 
+	"sluice/internal/cluster/pace"
 	"sluice/internal/mail/ipaddr"
+	"sluice/internal/parse/secrets"
 )
 
 // Settings say which model is asked, and how much.
@@ -124,6 +128,7 @@ func newTransport(s *Settings) *http.Transport {
 type Answer struct {
 	Word  Word  // "": there is none
 	Cause Cause // why not
+	Busy  bool  // the server still asked for another try when the time for that was over
 
 	Requests                   int // 0: none was made, or the answer is that about an earlier copy
 	PromptTokens, AnswerTokens int
@@ -132,38 +137,62 @@ type Answer struct {
 	retryAfter time.Duration // as the server has asked
 }
 
-// ask asks about an excerpt, and again without what the server refuses. charge is called before each request, and
-// returns why it must not be made, or "".
-func (c *client) ask(ctx context.Context, excerpt string, charge func() Cause) (a Answer) {
-	for d := dialect(c.dialect.Load()); ; {
-		if cause := charge(); cause != "" {
-			return Answer{Cause: cause, Requests: a.Requests}
+// firstRetryWait is the wait after a busy server's first reply, unless it asks for more: 1 s. Each further one is twice as long.
+const firstRetryWait = time.Second
+
+// limits bound the requests for one question.
+type limits struct {
+	each      time.Duration // for one request
+	lastRetry time.Time     // a busy server is not asked again after it
+	charge    func() Cause  // is called before each request, and returns why it must not be made, or ""
+}
+
+func chargeNothing() Cause { return "" }
+
+// ask asks about an excerpt, again while the server is busy, and again without what it refuses. The answer's Took and
+// the complaint are those of the last request. A complaint may quote the excerpt.
+func (c *client) ask(ctx context.Context, excerpt string, l limits) (a Answer, complaint string) {
+	for d, wait := dialect(c.dialect.Load()), firstRetryWait; ; {
+		if cause := l.charge(); cause != "" {
+			return Answer{Cause: cause, Requests: a.Requests}, ""
 		}
-		began, made := time.Now(), a.Requests
-		var complaint string
-		a, complaint = c.post(ctx, c.writeRequest(excerpt, d))
-		a.Requests = made + 1
-		countRequest(a, time.Since(began))
+		began, before := time.Now(), a
+		a, complaint = c.post(ctx, c.writeRequest(excerpt, d), l.each)
+		a.Requests, a.Took = before.Requests+1, time.Since(began)
+		countRequest(a)
+		if before.Busy && a.Cause == slow && ctx.Err() != nil { // the waiting has taken its time
+			a.Cause = before.Cause
+		}
+		if a.Busy {
+			left := time.Until(l.lastRetry)
+			if left <= a.retryAfter || !pace.Sleep(ctx, max(a.retryAfter, min(pace.Jitter(wait), left))) {
+				return a, complaint
+			}
+			wait *= 2
+			continue
+		}
 		if a.Word != "" || a.Cause == nonsense || a.Cause == cutOff {
 			c.dialect.Store(uint32(d))
 			c.proven.Store(true)
 		}
 		if a.Cause != refused && a.Cause != broken { // QUIRK: llama-server answers 500 if a chat template objects
-			return a
+			return a, complaint
 		}
-		next := d.without(complaint)
+		next := d.without(strings.ToLower(complaint))
 		if next == d && a.Cause == refused && !c.proven.Load() { // it does not say what is wrong
 			next |= noSchema
 		}
 		if next == d {
-			return a
+			return a, complaint
 		}
 		d = next
 	}
 }
 
-// post makes one request. complaint is the beginning of the server's error, in lower case.
-func (c *client) post(ctx context.Context, body []byte) (a Answer, complaint string) {
+// post makes one request. complaint is the beginning of the server's error.
+func (c *client) post(ctx context.Context, body []byte, limit time.Duration) (a Answer, complaint string) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.URL.String(), bytes.NewReader(body))
 	if err != nil {
 		return Answer{Cause: wrongURL}, ""
@@ -177,19 +206,56 @@ func (c *client) post(ctx context.Context, body []byte) (a Answer, complaint str
 		return Answer{Cause: classifyError(ctx, err)}, ""
 	}
 	defer reply.Body.Close()
-	if reply.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(io.LimitReader(reply.Body, complaintSize)) // the status says enough
-		complaint = strings.ToLower(string(text))
-		return Answer{Cause: classify(reply.StatusCode, complaint), retryAfter: readRetryAfter(reply.Header.Get("Retry-After"))}, complaint
-	}
 	text, err := io.ReadAll(io.LimitReader(reply.Body, answerSize+1))
+	status := reply.StatusCode
+	if status == http.StatusOK {
+		status = readStatus(text)
+	}
 	switch {
+	case status != http.StatusOK: // it says enough, even if the text is cut off
+		complaint = string(text[:min(len(text), complaintSize)])
+		a.Cause, a.retryAfter = classify(status, strings.ToLower(complaint)), readRetryAfter(reply.Header.Get("Retry-After"))
+		a.Busy = a.Cause == rateLimited || status == 503 || status == 529 // QUIRK: Anthropic's "overloaded"
+		return a, complaint
 	case len(text) > answerSize:
 		return Answer{Cause: oversize}, ""
 	case err != nil:
 		return Answer{Cause: classifyError(ctx, err)}, ""
 	}
 	return readCompletion(text), ""
+}
+
+var errorMessage = regexp.MustCompile(`"message"\s*:\s*("(?:\\.|[^"\\])+")`)
+
+// keyPiece is how many bytes in a row a word may not share with the key: 8. Servers quote keys cut short, or escaped.
+const keyPiece = 8
+
+// quote returns a complaint as a further sentence for people, or "". It lacks the key and the secret part of the URL.
+func (s *Settings) quote(complaint string) string {
+	if found := errorMessage.FindStringSubmatch(complaint); found != nil {
+		_ = json.Unmarshal([]byte(found[1]), &complaint) // else all of it is quoted
+	}
+	hidden := []string{s.Key, s.URL.RawQuery, strings.TrimSuffix(strings.TrimSuffix(s.URL.Path, endpoint), "/v1")}
+	for _, values := range s.URL.Query() {
+		hidden = append(hidden, values...)
+	}
+	for _, secret := range hidden {
+		if secret != "" {
+			complaint = strings.ReplaceAll(complaint, secret, secrets.Redacted)
+		}
+	}
+	words := strings.Fields(complaint)
+	for i, word := range words {
+		for piece := s.Key; len(piece) >= keyPiece; piece = piece[1:] {
+			if strings.Contains(word, piece[:keyPiece]) || strings.Contains(word, "***") { // a masked key shows its ends
+				words[i] = secrets.Redacted
+			}
+		}
+	}
+	if len(words) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" The server says: %.400q.", strings.TrimSuffix(secrets.Redact(strings.Join(words, " ")), "."))
 }
 
 func classifyError(ctx context.Context, err error) Cause {

@@ -1,8 +1,11 @@
 package llm
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"sluice/internal/cluster/pace"
@@ -22,6 +25,8 @@ const (
 	// recentAnswers is the number of outcomes of which more than half must be failures for a problem: 20.
 	// At least leastFailures must be.
 	recentAnswers, leastFailures = 20, 5
+	// burstMemory is how long a burst that has passed unread is a problem: 10 minutes, so that one alone mails no operator.
+	burstMemory = 10 * time.Minute
 )
 
 // health is what the last requests have shown.
@@ -30,11 +35,19 @@ type health struct {
 	paused Cause   // "": mail is asked about
 	recent []Cause // of the last questions, "" for an answer
 	told   Cause   // the trouble that the log has last named
+	// shortages has the causes for which a message has lacked a request, and until when each is a problem.
+	shortages map[Cause]time.Time
 }
 
 // note records the outcome of a question, and reports whether requests are to pause now.
 func (h *health) note(c Cause) (pauses bool) {
-	if c != "" && causes[c].what == "" || c == spent { // it says nothing about the server
+	switch c {
+	case shareSpent:
+		h.shortages[c] = time.Now().Truncate(day).Add(day)
+	case rateLimited, queued, crowded:
+		h.shortages[c] = time.Now().Add(burstMemory)
+	}
+	if c != "" && causes[c].what == "" || c == spent || c == shareSpent { // it says nothing about the server
 		return false
 	}
 	if c == "" || c == slow || !c.IsOfServer() {
@@ -74,6 +87,22 @@ func (h *health) findTrouble() (usual Cause) {
 	return usual
 }
 
+// listTroubles returns all that keeps mail from the model, the gravest first. The caller holds mu.
+func (m *Model) listTroubles() (all []Cause) {
+	if c := m.health.findTrouble(); c != "" {
+		all = append(all, c)
+	}
+	if m.budget.left(m.settings.PerDay) == 0 {
+		return append(all, spent)
+	}
+	for _, c := range slices.Sorted(maps.Keys(m.health.shortages)) {
+		if time.Now().Before(m.health.shortages[c]) && !slices.Contains(all, c) {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
 func (m *Model) isPaused() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -93,10 +122,7 @@ func (m *Model) note(a Answer) {
 // tell logs a change of the model's trouble.
 func (m *Model) tell() {
 	m.mu.Lock()
-	now, before := m.health.findTrouble(), m.health.told
-	if now == "" && m.budget.left(m.settings.PerDay) == 0 {
-		now = spent
-	}
+	now, before := cmp.Or(m.listTroubles()...), m.health.told
 	m.health.told = now
 	m.mu.Unlock()
 	switch now {
@@ -112,12 +138,13 @@ func (m *Model) tell() {
 // testUntilSound makes test requests until the server takes one, or Close is called. last has paused the model.
 func (m *Model) testUntilSound(last Answer) {
 	longest := max(lastTestWait, day/time.Duration(m.settings.PerDay)*testShare)
+	l := limits{each: loadFactor * m.settings.Deadline, charge: func() Cause { return m.budget.charge(m.settings.PerDay, &Question{}) }}
 	var wait time.Duration
 	if last.Cause == rateLimited {
 		wait = firstTestWait
 	}
 	for ; pace.Sleep(m.ctx, max(wait, last.retryAfter)); wait = min(max(2*wait, firstTestWait), longest) {
-		last = m.try(m.ctx, testExcerpt, true, func() Cause { return m.budget.charge(m.settings.PerDay, &Question{}) })
+		last, _ = m.client.ask(m.ctx, testExcerpt, l)
 		if last.Cause == spent || last.Cause == abandoned {
 			continue
 		}
@@ -137,22 +164,23 @@ func (m *Model) testUntilSound(last Answer) {
 
 // Problems returns what keeps mail from the model now.
 func (m *Model) Problems() (all []problem.Problem) {
-	add := func(code problem.Code, c Cause, how string) {
-		all = append(all, problem.Problem{
-			Code: code, Subject: string(c), What: fmt.Sprintf("The language model %s %s: %s", m, how, causes[c].what),
-			Remedy: "Mail flows, and more spam passes. " + causes[c].remedy,
-		})
-	}
 	m.mu.Lock()
-	trouble, isPaused := m.health.findTrouble(), m.health.paused != ""
-	m.mu.Unlock()
-	if isPaused {
-		add(problem.LLMFailing, trouble, "is not asked for now")
-	} else if trouble != "" {
-		add(problem.LLMFailing, trouble, "leaves most messages without an answer")
-	}
-	if m.budget.left(m.settings.PerDay) == 0 {
-		add(problem.LLMSpent, spent, "is not asked for now")
+	defer m.mu.Unlock()
+	for _, c := range m.listTroubles() {
+		code, how, remedy := problem.LLMFailing, "has left some mail unread", "Mail flows, and more spam passes. "+causes[c].remedy
+		switch c {
+		case m.health.paused, spent:
+			how = "is not asked for now"
+		case m.health.findTrouble():
+			how = "leaves most messages without an answer"
+		}
+		switch c {
+		case spent, shareSpent:
+			code = problem.LLMSpent
+		case m.health.paused, refused:
+			remedy += ` "sluice check-config --connect" quotes the server's error.`
+		}
+		all = append(all, problem.Problem{Code: code, Subject: string(c), What: fmt.Sprintf("The language model %s %s: %s", m, how, causes[c].what), Remedy: remedy})
 	}
 	return all
 }
@@ -169,8 +197,18 @@ type Check struct {
 
 // Check makes a test request.
 func (m *Model) Check(ctx context.Context) Check {
-	a := m.Try(ctx, testExcerpt, false)
-	return Check{m.settings.Model, m.settings.Where(), a.Word != "", a.Cause, a.Cause.Explain(), a.Took.Seconds()}
+	a, complaint := m.client.ask(ctx, testExcerpt, limits{m.settings.Deadline, time.Now().Add(m.settings.Deadline), chargeNothing})
+	return Check{m.settings.Model, m.settings.Where(), a.Word != "", a.Cause, a.Cause.Explain() + m.settings.quote(complaint), a.Took.Seconds()}
+}
+
+// Quote returns the server's own words for a failure as a further sentence, or "". It makes a test request for them,
+// since the error about a message may quote that message.
+func (m *Model) Quote(ctx context.Context, c Cause) (sentence string, requests int) {
+	if c == slow || c != refused && c != filtered && !c.IsOfServer() {
+		return "", 0
+	}
+	a, complaint := m.client.ask(ctx, testExcerpt, limits{each: m.settings.Deadline, charge: chargeNothing})
+	return m.settings.quote(complaint), a.Requests
 }
 
 func (c Check) String() string {

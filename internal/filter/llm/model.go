@@ -55,6 +55,7 @@ func newModel(s Settings, log *slog.Logger, transport http.RoundTripper) *Model 
 		log = slog.New(slog.DiscardHandler)
 	}
 	m := &Model{settings: s, budget: new(budget), turns: make(chan struct{}, s.AtOnce), log: log}
+	m.health.shortages = map[Cause]time.Time{}
 	m.client = &client{Settings: &m.settings, transport: transport}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.answers, _ = simplelru.NewLRU[[sha256.Size]byte, *asking](mostAnswers, nil) // it fails only for a size below 1
@@ -123,7 +124,7 @@ func (m *Model) settle(key [sha256.Size]byte, one *asking, a Answer, large bool)
 	close(one.done)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if final := a.Requests > 0 && (large || a.Cause == refused || a.Cause == nonsense || a.Cause == cutOff); a.Word == "" && !final {
+	if final := a.Requests > 0 && (large || a.Cause == refused || a.Cause == filtered || a.Cause == nonsense || a.Cause == cutOff); a.Word == "" && !final {
 		m.answers.Remove(key)
 	}
 }
@@ -170,43 +171,42 @@ func (m *Model) request(ctx context.Context, q *Question) (a Answer) {
 	case <-ctx.Done():
 		return Answer{Cause: abandoned}
 	}
-	return m.client.ask(ctx, q.Excerpt, func() Cause {
+	end, _ := ctx.Deadline()
+	lastRetry := end.Add(-m.settings.Deadline / 10) // the rest is for its answer
+	a, _ = m.client.ask(ctx, q.Excerpt, limits{m.settings.Deadline, lastRetry, func() Cause {
 		if m.isPaused() {
 			return paused
 		}
 		return m.budget.charge(m.settings.PerDay, q)
-	})
+	}})
+	return a
 }
 
 // loadFactor is how many deadlines a request gets that may have to load the model: 3. Ollama gives up loading when its
 // client leaves, so with a single one it might never finish.
 const loadFactor = 3
 
+// trialPatience is how long Try waits for a busy server: 70 s, as services count requests by the minute.
+const trialPatience = 70 * time.Second
+
 // Try asks about an excerpt for a command. Only time limits it, and nothing is remembered.
 func (m *Model) Try(ctx context.Context, excerpt string, mayLoad bool) Answer {
-	return m.try(ctx, excerpt, mayLoad, func() Cause { return "" })
-}
-
-func (m *Model) try(ctx context.Context, excerpt string, mayLoad bool, charge func() Cause) Answer {
-	began, limit := time.Now(), m.settings.Deadline
+	l := limits{m.settings.Deadline, time.Now().Add(trialPatience), chargeNothing}
 	if mayLoad {
-		limit *= loadFactor
+		l.each *= loadFactor
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	a := m.client.ask(ctx, excerpt, charge)
-	a.Took = time.Since(began)
+	a, _ := m.client.ask(ctx, excerpt, l)
 	return a
 }
 
 // secondsBuckets reach from a server on a GPU to the longest deadline.
 var secondsBuckets = []float64{0.1, 0.25, 0.5, 1, 2, 5, 10, 20, 60, 120}
 
-func countRequest(a Answer, took time.Duration) {
+func countRequest(a Answer) {
 	metrics.GetOrCreateCounter(`sluice_llm_requests_total{result="` + string(a.Word) + string(a.Cause) + `"}`).Inc()
 	metrics.GetOrCreateCounter(`sluice_llm_tokens_total{kind="prompt"}`).Add(a.PromptTokens)
 	metrics.GetOrCreateCounter(`sluice_llm_tokens_total{kind="answer"}`).Add(a.AnswerTokens)
-	metrics.GetOrCreatePrometheusHistogramExt("sluice_llm_request_seconds", secondsBuckets).Update(took.Seconds())
+	metrics.GetOrCreatePrometheusHistogramExt("sluice_llm_request_seconds", secondsBuckets).Update(a.Took.Seconds())
 }
 
 // WriteGauges writes the model's state for /metrics.

@@ -134,7 +134,7 @@ func TestRefusedFieldsAreLeftOut(t *testing.T) {
 
 func TestNoMessageSwitchesTheModelOff(t *testing.T) {
 	for name, fault := range map[string]llmtest.Script{
-		"refused": llmtest.Fail(400, "content_filter"), "nonsense": llmtest.Say("I cannot help with that"), "error": llmtest.Fail(500, ""),
+		"refused": llmtest.Fail(400, ""), "filtered": llmtest.Fail(400, "content_filter"), "nonsense": llmtest.Say("I cannot help with that"), "error": llmtest.Fail(500, ""),
 		"moderated": llmtest.Fail(403, ""), "echo of a field": llmtest.Fail(400, "bad input: response_format"), "echo of an error": llmtest.Fail(400, "bad input: model not found"),
 	} {
 		inRig(t, llmtest.Say("spam"), func(r *rig) {
@@ -171,22 +171,27 @@ func TestFailuresPauseTheModelUntilATestSucceeds(t *testing.T) {
 		{llmtest.Fail(200, "<html>canary</html>"), 1, "Correct llm.url"},
 		{llmtest.Fail(307, ""), 1, "final address"},
 		{llmtest.Fail(429, `{"error":{"code":"insufficient_quota"}}`), 1, "Add credit"},
+		{llmtest.Fail(200, `{"error":{"message":"x"}}`), 3, "may be loading"},
+		{llmtest.Fail(200, `{"error":"x"}`), 3, "may be loading"},
+		{llmtest.Fail(429, ""), 1, "limit raised"},
+		{llmtest.Fail(200, `{"choices":null}`), 3, "may be loading"},
 		{huge, 1, "larger than 256 KiB"},
 		{llmtest.Fail(503, `{"error":{"message":"Loading model"}}`), 3, "may be loading"},
 		{after(time.Hour, nil), 3, "raise llm.deadline"},
 		{after(30*time.Second, llmtest.Say("spam")), 3, "raise llm.deadline"},
 	} {
 		inRig(t, c.script, func(r *rig) {
-			waited := 0
+			waited, retries := 0, 0
 			for range 100 {
 				a := r.askNew()
-				if waited += a.Requests; a.Word != "" || a.Took > 20*time.Second || a.Requests == 0 && a.Took > 0 {
+				retries += max(0, a.Requests-1)
+				if waited += min(1, a.Requests); a.Word != "" || a.Took > 20*time.Second || a.Requests == 0 && a.Took > 0 {
 					t.Errorf("%s: %+v", c.remedy, a)
 				}
 				time.Sleep(time.Minute)
 			}
 			told := r.problems() + r.log.String()
-			if waited != c.waited || r.requests() > 70 || strings.Count(told, c.remedy) != 2 || strings.Contains(told, "canary") {
+			if waited != c.waited || retries > 5*waited || r.requests()-retries > 70 || strings.Count(told, c.remedy) != 2 || strings.Contains(told, "canary") {
 				t.Errorf("%s: %d messages waited, %d requests: %s", c.remedy, waited, r.requests(), told)
 			}
 			r.server.Follow(llmtest.Say("spam"))
@@ -318,10 +323,10 @@ func TestSharesOfTheDay(t *testing.T) {
 			return answered
 		}
 		got := []int{flood("a", true), flood("a", false), flood("b", false), flood("c", false), flood("d", false)}
-		if fmt.Sprint(got) != "[20 40 10 10 10]" || r.problems() != "[]" {
+		if fmt.Sprint(got) != "[20 40 10 10 10]" || !strings.Contains(r.problems(), "llm_spent") || strings.Count(r.log.String(), "cause=share") != 1 {
 			t.Errorf("%v %s", got, r.problems())
 		}
-		if n := flood("", false); n != 10 || r.requests() != 100 || !strings.Contains(r.problems(), "llm_spent") {
+		if n := flood("", false); n != 10 || r.requests() != 100 || !strings.Contains(r.problems(), "the day's requests are used up") {
 			t.Errorf("%d, of %d: %s", n, r.requests(), r.problems())
 		}
 		time.Sleep(day)

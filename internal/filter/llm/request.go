@@ -94,7 +94,6 @@ type completion struct {
 		Prompt     int `json:"prompt_tokens"`
 		Completion int `json:"completion_tokens"`
 	}
-	Error json.RawMessage
 }
 
 // content is the text of an answer.
@@ -114,13 +113,27 @@ func (c *content) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
+// readStatus returns the status that the body of a 200 stands for.
+//
+// QUIRK: gateways pass on errors with 200. OpenRouter has the true status as the error's code.
+func readStatus(body []byte) int {
+	var reply struct {
+		Choices json.RawMessage
+		Error   *struct{ Code int }
+	}
+	switch _ = json.Unmarshal(body, &reply); { // an error of another form has no code
+	case reply.Error != nil && reply.Error.Code >= 400 && reply.Error.Code < 600:
+		return reply.Error.Code
+	case reply.Error != nil && reply.Choices == nil, string(reply.Choices) == "null":
+		return 500
+	}
+	return 200
+}
+
 // readCompletion reads the body of a 200.
 func readCompletion(body []byte) (a Answer) {
 	var c completion
-	switch err := json.Unmarshal(body, &c); {
-	case err == nil && c.Choices == nil && c.Error != nil: // QUIRK: gateways pass on errors so
-		return Answer{Cause: broken}
-	case c.Choices == nil:
+	if _ = json.Unmarshal(body, &c); c.Choices == nil { // a field of another type does not spoil the rest
 		return Answer{Cause: wrongURL}
 	}
 	a.PromptTokens, a.AnswerTokens, a.Cause = max(0, c.Usage.Prompt), max(0, c.Usage.Completion), nonsense
@@ -132,6 +145,8 @@ func readCompletion(body []byte) (a Answer) {
 		a.Cause = ""
 	} else if first.FinishReason == "length" {
 		a.Cause = cutOff
+	} else if aboutFilter.MatchString(first.FinishReason) {
+		a.Cause = filtered
 	}
 	return a
 }
@@ -139,6 +154,8 @@ func readCompletion(body []byte) (a Answer) {
 var (
 	aboutModel = regexp.MustCompile(`model_not_found|invalid model|model\b.{0,200}(not found|does not exist)|no such model|unknown model`)
 	aboutKey   = regexp.MustCompile(`api.key.(not valid|invalid)|(invalid|incorrect|valid).api.key`)
+	// "Content policy" alone is also in the error of a suspended account.
+	aboutFilter = regexp.MustCompile(`content.(filter|policy.violation|exists risk|violates)|flagged_input|(input|prompt) was flagged`)
 )
 
 // classify returns the cause of another status than 200. complaint is the body in lower case: servers agree on no
@@ -147,6 +164,8 @@ func classify(status int, complaint string) Cause {
 	switch {
 	case status < 400:
 		return redirected
+	case (status == 400 || status == 403) && aboutFilter.MatchString(complaint): // first, as it may quote the message
+		return filtered
 	case status == 401, status == 400 && aboutKey.MatchString(complaint):
 		return WrongKey
 	case status == 402, status == 429 && strings.Contains(complaint, "insufficient_quota"):

@@ -35,10 +35,9 @@ func TestReadCompletion(t *testing.T) {
 		choice(`"message":{"content":"good","reasoning":"spam","reasoning_content":"spam"}`):                                         {Word: Good},
 		choice(`"message":{"content":[{"type":"thinking","thinking":[]},{"type":"text","text":"fr"},{"type":"text","text":"aud"}]}`): {Word: Fraud},
 		choice(`"finish_reason":"length","message":{"content":null,"reasoning":"spam"}`):                                             {Cause: cutOff},
-		choice(`"finish_reason":"content_filter","message":{"content":null}`):                                                        {Cause: nonsense},
+		choice(`"finish_reason":"content_filter","message":{"content":null}`):                                                        {Cause: filtered},
 		choice(`"message":{"content":7}`): {Cause: nonsense},
 
-		`{"choices":[]}`: {Cause: nonsense}, `{"error":{"message":"x"}}`: {Cause: broken},
 		"<html>Welcome</html>": {Cause: wrongURL}, "": {Cause: wrongURL}, `{"status":"ok"}`: {Cause: wrongURL},
 	} {
 		if got := readCompletion([]byte(body)); got != want {
