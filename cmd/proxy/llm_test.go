@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"sluice/cmd/proxy/internal/llmtrial"
@@ -22,10 +23,12 @@ func modelFile(t *testing.T, url, more string) string {
 	return "--config=" + filepath.Join(files(t, map[string]string{"c": baseConfig + fmt.Sprintf("llm: {url: %q, %s}\n", url, more)}), "c")
 }
 
+var listExamples = sync.OnceValue(llmtrial.Examples)
+
 // knowExamples is the script of a model that is right about the built-in examples.
 func knowExamples(w http.ResponseWriter, r llmtest.Request) {
 	word := "good"
-	for _, x := range llmtrial.Examples() {
+	for _, x := range listExamples() {
 		if before, _, _ := strings.Cut(x.Subject, "12"); x.Spam && strings.Contains(r.Excerpt, before) { // digits are masked
 			word = "spam"
 		}
@@ -38,19 +41,20 @@ func TestLLMTestOnExamples(t *testing.T) {
 	for _, c := range []struct {
 		script   llmtest.Script
 		code     int
-		requests int // 0: it may end early
+		requests int
 		want     string
 	}{
-		{knowExamples, exitDone, 24, "Verdict: use. It recognised 12 of 12 spam messages, and would tag 0 of 12"},
-		{llmtest.Say("spam"), exitFailed, 0, "Verdict: do not use. It would tag"},
-		{llmtest.Say("unsure"), exitFailed, 0, "Verdict: do not use. It recognised only 0 of"},
-		{llmtest.Say("canary"), exitFailed, 0, "none of the five words"},
-		{llmtest.Fail(401, "canary"), exitFailed, 3, "Verdict: do not use. The model could not be asked: its server does not accept the key. Correct llm.key.\n"},
+		{knowExamples, exitDone, 127, "Verdict: use. It recognised 12 of 12 spam messages, and would tag 0 of 115"},
+		{llmtest.Say("spam"), exitFailed, 3, "Verdict: do not use. It would tag"},
+		{llmtest.Say("unsure"), exitFailed, 14, "Verdict: do not use. It recognised only 0 of"},
+		{llmtest.Say("canary"), exitFailed, 10, "none of the five words"},
+		{llmtest.Fail(401, "No canary-key"), exitFailed, 4, "Verdict: do not use. The model could not be asked: its server does not accept the key. Correct llm.key. The server says: \"No [redacted]\".\n"},
+		{llmtest.Fail(400, "No credit"), exitFailed, 22, `The server says: "No credit".`},
 	} {
 		model := llmtest.Start(t, c.script)
 		code, out, stderr := command(t, "", "llm", "test", modelFile(t, model.URL, "model: m, key: canary-key"))
-		if made := len(model.Excerpts()); code != c.code || !strings.Contains(out, c.want) || strings.Contains(out+stderr, "canary") || c.requests > 0 && made != c.requests ||
-			!strings.Contains(stderr, `24 requests with built-in examples to the model "m" at `+strings.TrimSuffix(model.URL, "/v1")) {
+		if made := len(model.Excerpts()); code != c.code || !strings.Contains(out, c.want) || strings.Contains(out+stderr, "canary") || made != c.requests ||
+			!strings.Contains(stderr, `127 requests with built-in examples to the model "m" at `+strings.TrimSuffix(model.URL, "/v1")) {
 			t.Errorf("want %q: exit %d after %d requests\n%s%s", c.want, code, made, stderr, out)
 		}
 	}
@@ -98,6 +102,16 @@ func TestLLMTestOnFolders(t *testing.T) {
 	}
 	if _, stderr, sent := test("--dry-run"); len(sent) > 0 || !strings.Contains(stderr, "40 requests") {
 		t.Errorf("a dry run: %s%s", stderr, sent)
+	}
+}
+
+func TestLLMTestQuotesNoErrorAboutMail(t *testing.T) {
+	t.Parallel()
+	model := llmtest.Start(t, func(w http.ResponseWriter, r llmtest.Request) { llmtest.Fail(400, "Bad input: "+r.Excerpt)(w, r) })
+	folder := files(t, map[string]string{"ann/cur/1": storedLetter(1, "ann@y.test", "canary")})
+	_, out, stderr := command(t, "", "llm", "test", folder, modelFile(t, model.URL, "model: m"))
+	if !strings.Contains(out, "Bad input") || strings.Contains(out+stderr, "canary") {
+		t.Error(stderr, out)
 	}
 }
 

@@ -1,15 +1,21 @@
 package llmtrial
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
 	"io"
 	"mime"
 	"net/mail"
+	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/internal/filter/learning/background"
+	"sluice/internal/filter/learning/everyday"
 	"sluice/internal/filter/llm"
 )
 
@@ -28,7 +34,26 @@ type Example struct {
 	message       []byte
 }
 
-// Examples returns them all. Good mail and spam take turns.
+// ofEachKind is how many messages are taken of each kind of everyday mail: 7. That makes well over 100 good examples.
+const ofEachKind = 7
+
+// ambiguousKinds are left out: from a stranger, such excerpts are those of common frauds, and would fail a good model.
+var ambiguousKinds = []string{"scans and voicemail", "short letters with logos", "documents to sign and shared files", "mail of sites without HTTPS"}
+
+// listGood returns shops' mail, and everyday mail of authenticated strangers: an excerpt may not show that the rest is good.
+var listGood = sync.OnceValue(func() []everyday.Message {
+	all, taken := everyday.Parse("shops", background.Shops, time.Now()), map[string]int{}
+	slices.Reverse(all) // advertising first, on which weak models fail
+	for _, m := range everyday.List(time.Now()) {
+		if m.Proof == everyday.Signed && !strings.HasSuffix(m.Sender, everyday.Domain) && taken[m.Kind] < ofEachKind && !slices.Contains(ambiguousKinds, m.Kind) {
+			all = append(all, m)
+			taken[m.Kind]++
+		}
+	}
+	return all
+})
+
+// Examples returns them all. Good mail and spam take turns while there is spam.
 func Examples() (all []Example) {
 	for line := range strings.Lines(examples) {
 		c := strings.Split(strings.TrimSpace(line), "\t")
@@ -43,6 +68,11 @@ func Examples() (all []Example) {
 		header += "Date:\r\nMessage-ID: <example." + address + ">\r\nMIME-Version: 1.0\r\n" +
 			"Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n"
 		all = append(all, Example{c[5], c[0] == "spam", c[1] == "yes", []byte(header + "\r\n" + c[6] + "\r\n")})
+	}
+	for _, m := range listGood() {
+		parsed, _ := mail.ReadMessage(strings.NewReader(m.Content)) // a test reads them all
+		subject, _ := new(mime.WordDecoder).DecodeHeader(parsed.Header.Get("Subject"))
+		all = append(all, Example{cmp.Or(subject, m.Name), false, true, []byte(m.Content)})
 	}
 	return all
 }

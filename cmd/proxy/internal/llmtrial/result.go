@@ -21,14 +21,18 @@ const (
 )
 
 // A model is of use if it tags at most one good message in 100, names half of the spam, and answers four times in five.
-// A verdict in its favour needs 10 good messages and 5 of spam that it was asked about.
+// A verdict in its favour needs 5 messages of spam, and answers about 60 different good ones: with fewer, a model that
+// tags 5 % of good mail would pass more than one time in 20.
 const (
 	goodPerMistake  = 100
 	spamPerMiss     = 2
 	askedPerSilence = 5
-	leastGood       = 10
+	leastGood       = 60
 	leastSpam       = 5
 )
+
+// isMost reports whether n failures are most of those asked, and too many for bad luck: at least 10.
+func isMost(n, asked int) bool { return n >= 10 && 2*n > asked }
 
 // A Result is what a trial has shown. Scripts rely on its JSON.
 type Result struct {
@@ -49,7 +53,11 @@ type Result struct {
 	PromptTokens float64 `json:"prompt_tokens"`
 	AnswerTokens float64 `json:"answer_tokens"`
 
-	taken int
+	Quote string `json:"-"` // the end of Reason, with the server's own error
+
+	taken          int
+	goodAnswers    int // about different excerpts
+	goodUnanswered int
 }
 
 // Counts are about the messages with one label.
@@ -95,6 +103,9 @@ func (r *Result) add(c Case, a llm.Answer) {
 	n := r.countsOf(c)
 	if n.Asked++; a.Word == "" {
 		r.Unanswered[a.Cause]++
+		if !c.Spam {
+			r.goodUnanswered++
+		}
 	}
 	if !a.Word.IsAdverse() {
 		return
@@ -128,15 +139,29 @@ func (r *Result) countUnanswered() (all int, usual llm.Cause) {
 	return all, usual
 }
 
-// findFault returns why the model has failed, whatever it answers about the remaining cases, or "".
+// findSilence returns the cause for which too many answers are missing, or "".
+func (r *Result) findSilence() llm.Cause {
+	if n, usual := r.countUnanswered(); n*askedPerSilence > r.Good.planned+r.Spam.planned || isMost(n, r.Good.Asked+r.Spam.Asked) {
+		return cmp.Or(r.Cause, usual)
+	}
+	return r.Cause
+}
+
+// hasClearlyFailed reports whether further requests are wasted. A few mistakes about people's own mail may be spam in the
+// wrong folder, and they need the whole list of these.
+func (r *Result) hasClearlyFailed() bool {
+	return r.findFault() != "" && (r.Examples || r.findSilence() != "" || isMost(r.Good.Named, r.Good.Asked))
+}
+
+// findFault returns why the model has failed without the remaining cases, or "".
 func (r *Result) findFault() string {
 	unanswered, usual := r.countUnanswered()
 	switch {
 	case r.Cause != "":
 		return "The model could not be asked: " + r.Cause.Explain()
-	case unanswered*askedPerSilence > r.Good.planned+r.Spam.planned:
+	case r.findSilence() != "":
 		return fmt.Sprintf("%d of %d messages got no answer: %s", unanswered, r.Good.Asked+r.Spam.Asked, usual.Explain())
-	case r.Good.Named*goodPerMistake > r.Good.planned:
+	case r.Good.Named*goodPerMistake > r.Good.planned-r.goodUnanswered:
 		return fmt.Sprintf("It would tag %d of %d good messages. Try a larger model.", r.Good.Named, r.Good.Asked)
 	case r.Spam.planned >= leastSpam && (r.Spam.Asked-r.Spam.Named)*spamPerMiss > r.Spam.planned:
 		return fmt.Sprintf("It recognised only %d of %d spam messages. Try a larger model.", r.Spam.Named, r.Spam.Asked)
@@ -145,19 +170,19 @@ func (r *Result) findFault() string {
 }
 
 func (r *Result) conclude() {
-	if r.Verdict, r.Reason = DoNotUse, r.findFault(); r.Reason != "" {
+	if r.Verdict, r.Reason = DoNotUse, r.findFault()+r.Quote; r.Reason != "" {
 		return
 	}
-	if r.Good.Asked < leastGood || r.Spam.Asked < leastSpam {
+	if r.goodAnswers < leastGood || r.Spam.Asked < leastSpam {
 		r.Verdict = TooLittle
-		r.Reason = fmt.Sprintf("It takes %d good messages and %d of spam that Sluice would deliver, and there were %d and %d. Name more mail, or raise --sample.",
-			leastGood, leastSpam, r.Good.Asked, r.Spam.Asked)
+		r.Reason = fmt.Sprintf("It takes answers about %d different good messages and %d of spam that Sluice would deliver, and there were %d and %d. Name more mail, or raise --sample.",
+			leastGood, leastSpam, r.goodAnswers, r.Spam.Asked)
 		return
 	}
 	r.Verdict = Use
 	r.Reason = fmt.Sprintf("It recognised %d of %d spam messages, and would tag %d of %d good ones.", r.Spam.Named, r.Spam.Asked, r.Good.Named, r.Good.Asked)
 	if r.Examples {
-		r.Reason += ` These examples are easy: "sluice llm test FOLDER" tries your own mail.`
+		r.Reason += ` These examples are made up: "sluice llm test FOLDER" tries your own mail.`
 	}
 }
 
@@ -192,7 +217,7 @@ func (r *Result) printFigures(out io.Writer) {
 		fmt.Fprintf(out, "%d got no answer: %s\n", unanswered, usual.Explain())
 	}
 	if left := r.Good.planned + r.Spam.planned - r.Good.Asked - r.Spam.Asked; left > 0 {
-		fmt.Fprintf(out, "The test ended %d messages early, as they could not change the verdict.\n", left)
+		fmt.Fprintf(out, "The test ended %d messages early, as the verdict was clear.\n", left)
 	}
 	fmt.Fprintln(out)
 }

@@ -11,38 +11,48 @@ import (
 	"sluice/internal/filter/llm"
 )
 
-const (
-	// failuresInRow is the number of failures of the server that end a trial: 3.
-	failuresInRow = 3
-	// patience is the time after which the built-in examples end as soon as a model has failed: 10 s.
-	patience = 10 * time.Second
-)
+// failuresInRow is the number of failures of the server that end a trial: 3.
+const failuresInRow = 3
 
-// CountRequests returns the number of different excerpts that are asked about.
-func CountRequests(cases []Case) int {
+// bytesPerToken is a rough mean for a request: 4.
+const bytesPerToken = 4
+
+// A Model is what a trial needs of an llm.Model.
+type Model interface {
+	Try(ctx context.Context, excerpt string, mayLoad bool) llm.Answer
+	Quote(ctx context.Context, c llm.Cause) (sentence string, requests int)
+}
+
+// findExcerpts returns the different excerpts that are asked about.
+func findExcerpts(cases []Case) map[string]bool {
 	excerpts := map[string]bool{}
 	for _, c := range cases {
 		if c.isAsked() {
 			excerpts[c.Excerpt] = true
 		}
 	}
-	return len(excerpts)
+	return excerpts
 }
 
-// Announce says what Run will send, and where to.
+// Announce says what Run will send, where to, and what that costs.
 func Announce(out io.Writer, s *llm.Settings, cases []Case) {
 	what := "excerpts of your mail"
 	if len(cases) > 0 && cases[0].isExample {
 		what = "built-in examples"
 	}
-	fmt.Fprintf(out, "This makes %d requests with %s to the model %q at %s, and up to 4 more if it refuses a field.\n",
-		CountRequests(cases), what, s.Model, s.Where())
+	excerpts, tokens := findExcerpts(cases), 0
+	for excerpt := range excerpts {
+		tokens += len(s.Request(excerpt)) / bytesPerToken
+	}
+	fmt.Fprintf(out, "This makes %d requests with %s to the model %q at %s: about %d thousand tokens of input.\n"+
+		"It ends early if the model clearly fails. It asks again if the server refuses a field, and for a minute if it is busy.\n",
+		len(excerpts), what, s.Model, s.Where(), (tokens+999)/1000)
 }
 
 // Run asks about the cases, one at a time. A terminal as progress gets a bar. The only error is that of ctx.
-func Run(ctx context.Context, model *llm.Model, cases []Case, progress io.Writer) (*Result, error) {
+func Run(ctx context.Context, model Model, cases []Case, progress io.Writer) (*Result, error) {
 	r, answers := newResult(cases), map[string]llm.Answer{}
-	b := bar{out: progress, total: CountRequests(cases), began: time.Now()}
+	b := bar{out: progress, total: len(findExcerpts(cases)), began: time.Now()}
 	defer b.erase()
 	failures := 0
 	for _, c := range cases {
@@ -57,18 +67,25 @@ func Run(ctx context.Context, model *llm.Model, cases []Case, progress io.Writer
 			}
 			answers[c.Excerpt] = a
 			r.addCost(a)
+			if !c.Spam && a.Word != "" {
+				r.goodAnswers++
+			}
 		}
 		r.add(c, a)
 		if failures++; !a.Cause.IsOfServer() {
 			failures = 0
 		}
-		if failures == failuresInRow {
+		if failures == failuresInRow || a.Busy {
 			r.Cause = a.Cause
 			break
 		}
-		if r.Examples && time.Since(b.began) > patience && r.findFault() != "" {
+		if r.hasClearlyFailed() {
 			break
 		}
+	}
+	if cause := r.findSilence(); cause != "" {
+		sentence, requests := model.Quote(ctx, cause)
+		r.Quote, r.Requests = sentence, r.Requests+requests
 	}
 	r.conclude()
 	return r, nil

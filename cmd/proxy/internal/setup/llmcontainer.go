@@ -96,7 +96,7 @@ func (m *UntestedLLM) Await(ctx context.Context, after func(time.Duration) <-cha
 	name := fmt.Sprintf("the language model %q at %s", m.conf.LLMSettings.Model, m.conf.LLMSettings.Where())
 	progress, printed := out, llm.Cause("")
 	for pause := firstPause; ; pause, progress = min(2*pause, longestPause), io.Discard {
-		cause, err := m.test(ctx, progress, out)
+		cause, quote, err := m.test(ctx, progress, out)
 		switch {
 		case ctx.Err() != nil:
 			return false
@@ -107,7 +107,7 @@ func (m *UntestedLLM) Await(ctx context.Context, after func(time.Duration) <-cha
 			m.remember(out)
 			return true
 		case cause != printed:
-			fmt.Fprintf(out, "sluice: %s is off until it can be tested: %s Mail is judged without it, and the container keeps trying.\n", name, m.explain(cause))
+			fmt.Fprintf(out, "sluice: %s is off until it can be tested: %s Mail is judged without it, and the container keeps trying.\n", name, m.explain(cause)+quote)
 			printed = cause
 		}
 		if after == nil {
@@ -122,19 +122,19 @@ func (m *UntestedLLM) Await(ctx context.Context, after func(time.Duration) <-cha
 }
 
 // test turns the model on if it passes. A cause is the server's, and may go away; an error stays.
-func (m *UntestedLLM) test(ctx context.Context, progress, out io.Writer) (llm.Cause, error) {
+func (m *UntestedLLM) test(ctx context.Context, progress, out io.Writer) (cause llm.Cause, quote string, err error) {
 	result, err := llmtrial.RunExamples(ctx, m.conf, progress)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	if result.IsUsable() {
 		result.Print(out)
-		return "", m.turnOn()
+		return "", "", m.turnOn()
 	}
 	if cause := findServerFault(result); cause != "" {
-		return cause, nil
+		return cause, result.Quote, nil
 	}
-	return "", fmt.Errorf("it has failed its test. %s", keysAsVariables.Replace(strings.TrimSuffix(result.Reason, ".")))
+	return "", "", fmt.Errorf("it has failed its test. %s", keysAsVariables.Replace(strings.TrimSuffix(result.Reason, ".")))
 }
 
 // findServerFault returns a cause for which answers are missing and another try may fare better, or "".

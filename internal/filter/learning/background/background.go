@@ -23,6 +23,11 @@ import (
 //go:embed features
 var File string
 
+// Shops has the written receipts and advertising of shops, in the form that everyday.Parse reads.
+//
+//go:embed examples/shops.txt
+var Shops string
+
 const (
 	// Magic ends with the version, which must change with the features of package learning.
 	Magic = "SLUICEB\x01"
