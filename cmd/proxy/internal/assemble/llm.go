@@ -82,11 +82,15 @@ func (l *Loaded) checkLLM() {
 
 // ListNotes returns what an operator should know of a valid configuration, although it may well be meant.
 func (l *Loaded) ListNotes() config.Problems {
-	notes := l.WideRights()
-	s := l.LLMSettings
-	if s == nil {
-		return notes
+	if l.LLMSettings == nil {
+		return l.WideRights()
 	}
+	return append(l.WideRights(), l.ProblemAt("llm.url", l.DescribeLLM(), true))
+}
+
+// DescribeLLM says what goes to the language model, which must be on.
+func (l *Loaded) DescribeLLM() string {
+	s := l.LLMSettings
 	what, further := "sender, subject and the beginning of the text", ""
 	if s.HeaderOnly {
 		what = "sender and subject"
@@ -94,7 +98,7 @@ func (l *Loaded) ListNotes() config.Problems {
 	if strings.HasSuffix(s.Model, ":cloud") || strings.HasSuffix(s.Model, "-cloud") {
 		further = "; Ollama passes requests for such a name on to ollama.com"
 	}
-	return append(notes, l.ProblemAt("llm.url", fmt.Sprintf("%s of strangers' mail go to the model %q at %s%s", what, s.Model, s.Where(), further), true))
+	return fmt.Sprintf("%s of strangers' mail go to the model %q at %s%s", what, s.Model, s.Where(), further)
 }
 
 func (b *builder) buildLLM() []filter.Entry {

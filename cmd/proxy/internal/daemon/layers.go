@@ -45,6 +45,11 @@ func describeLayers(l site.Config, learner *learning.Learner) []console.Layer {
 			How:     "Doubtful mail of new senders is accepted at once. Let it wait for a second attempt.",
 			Setting: "greylist: doubt", Page: "docs/checks.md#greylisting",
 		},
+		{
+			Name: "llm", Title: "Language model", On: l.LLMSettings != nil,
+			How:     `A large model can tag spam that the other checks miss. It gets excerpts of strangers' mail. Try it first with "sluice llm test".`,
+			Setting: `llm: {url: "https://api.example.test/v1", model: NAME}`, Page: "docs/language-model.md",
+		},
 		reports,
 		describeLearning(l, learner),
 	}

@@ -32,7 +32,7 @@ func listLayersOn(t *testing.T, settings string) (names []string) {
 func TestEachLayerSaysHowToTurnItOn(t *testing.T) {
 	conf, _ := assemble.Load(goodConfig(t, ""))
 	layers := describeLayers(site.Config{Loaded: conf}, nil)
-	if len(layers) != 6 {
+	if len(layers) != 7 {
 		t.Fatalf("%+v", layers)
 	}
 	for _, l := range layers {

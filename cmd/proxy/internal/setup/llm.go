@@ -77,7 +77,7 @@ func (c *LLMChange) Propose(out io.Writer) error {
 	fmt.Fprintln(out, c.describe())
 	fmt.Fprint(out, "\nNothing was changed. --apply ")
 	if c.isOn() {
-		fmt.Fprint(out, "tests the model with made-up messages. If it passes, setup ")
+		fmt.Fprintf(out, "tests the model with %d made-up messages. If it passes, setup ", len(llmtrial.Examples()))
 	}
 	fmt.Fprintf(out, "changes these files, and reloads the service:\n%s", formatCommands(c.listChanges()...))
 	fmt.Fprintf(out, "\nTo go on, as root:\n%s", formatCommands(c.answers.note(c.host)))
@@ -127,8 +127,7 @@ func (c *LLMChange) describe() string {
 
 // describeLLM returns the note of check-config about a model that is on, and what its address means.
 func describeLLM(conf *assemble.Loaded) string {
-	notes, s := conf.ListNotes(), conf.LLMSettings
-	text := "The " + notes[len(notes)-1].Text + "."
+	text, s := "The "+conf.DescribeLLM()+".", conf.LLMSettings
 	switch {
 	case s.IsPrivate():
 	case s.URL.Scheme == "http":

@@ -233,3 +233,8 @@ func TestLLMAtANewHost(t *testing.T) {
 		t.Error(h.readConfig())
 	}
 }
+
+func TestAPlanMentionsTheLLM(t *testing.T) {
+	h := newHost(t)
+	wantWords(t, h.mustSetup(h.answers(), false, ""), "language model", "--llm-url")
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"sluice/cmd/proxy/internal/llmtrial"
 	"sluice/config"
 )
 
@@ -52,7 +53,7 @@ func (p *Plan) Propose(out io.Writer) error {
 		fmt.Fprintln(out, `"sluice dovecot add --dry-run" prints their content.`)
 	}
 	if p.llm != nil && p.llm.isOn() {
-		fmt.Fprintf(out, "\n%s\nAfter the start, --apply tests it with made-up messages, and turns it on only if it passes.\n", p.llm.describe())
+		fmt.Fprintf(out, "\n%s\nAfter the start, --apply tests it with %d made-up messages, and turns it on only if it passes.\n", p.llm.describe(), len(llmtrial.Examples()))
 	}
 	next := p.answers.note(p.host)
 	if len(p.move) > 0 {
@@ -118,6 +119,9 @@ func (p *Plan) printFindings(out io.Writer) {
 	}
 	fmt.Fprintf(w, "clamd\t%s\nspamd\t%s\n", cmp.Or(p.clamd, clamd), cmp.Or(p.spamd, "none"))
 	fmt.Fprintf(w, "DNS lists\t%s\nlink lists\t%s\n", cmp.Or(strings.Join(p.dnsLists, ", "), "none"), a.LinkLists)
+	if a.LLMURL == "" || a.LLMURL == no {
+		fmt.Fprintf(w, "language model\tnone: a very large one can stop more spam (--llm-url; see %s/language-model.md)\n", manual)
+	}
 	fmt.Fprintf(w, "tagged spam\t%s\nstored\t%s\nsubjects in history\t%s\n", tagged, a.Store, a.Subjects)
 	if p.stores() {
 		fmt.Fprint(w, "fingerprints\tof all mail are stored for 7 days, so that it can be reported after a restart (reports.keep)\n")
