@@ -57,7 +57,7 @@ var presets = []preset{
 		// a wave of spam; reputation L5, L4, L3
 		codes: map[string]float64{"127.0.0.2": 4, "127.0.0.10": 4, "127.0.0.11": 3, "127.0.0.12": 2},
 		terms: mailspikeTerms, page: mailspikePage},
-	{name: "surbl", zone: "multi.surbl.org", ask: "from links", names: "sites", hashedNames: "both",
+	{name: "surbl", zone: "multi.surbl.org", ask: "from links",
 		bits:  map[string]float64{"8": 8, "16": 8, "64": 6, "128": 3}, // phishing, malware, spam, cracked sites
 		terms: "Free below 1,000 users and 250,000 messages a day, but not in products or services that you charge for.", page: "https://surbl.org/usage-policy"},
 	{name: "uribl", zone: "multi.uribl.com", ask: "from links", names: "sites", hashedNames: "registered",

@@ -45,6 +45,7 @@ func TestWrittenKeysOverrideThePreset(t *testing.T) {
 	for written, want := range map[string]DNSList{
 		"preset: spamcop":           {Name: "spamcop", Zone: "bl.spamcop.net", Ask: ip, Names: "both", Score: new(3.0)},
 		"preset: spamcop, score: 0": {Name: "spamcop", Zone: "bl.spamcop.net", Ask: ip, Names: "both", Score: new(0.0)},
+		"preset: surbl, score: 5":   {Name: "surbl", Zone: "multi.surbl.org", Ask: []string{"from", "links"}, Names: "both", Score: new(5.0)},
 		"preset: uribl, bits: {4: 2}": {Name: "uribl", Zone: "multi.uribl.com", Ask: []string{"from", "links"}, Names: "sites",
 			Bits: map[string]float64{"2": 6, "4": 2}},
 		"preset: uribl, name: u, zone: u.test, ask: [ip], names: both, score: 9": {Name: "u", Zone: "u.test", Ask: ip, Names: "both", Score: new(9.0)},
