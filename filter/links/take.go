@@ -228,7 +228,7 @@ func (s *scanner) compare(at place, href, shown []byte) string {
 		return target
 	}
 	s.traits.sum.Misleads = true
-	if said != s.traits.from || !sums.IsCounter(target) { // QUIRK: a sending service replaces the target, and leaves the text.
+	if said != s.traits.from || !s.canon.parse(href) || !sums.IsCounter(s.findHost().name) { // QUIRK: a sending service replaces the target, and leaves the text.
 		s.note(mismatch, at, "")
 	}
 	return target

@@ -55,6 +55,9 @@ func TestCountedClicks(t *testing.T) {
 		{"also under the customer's name", bouncing, klaviyo, "notely.test", ""},
 		{"Customer.io", firm + "Return-Path: <postmaster@cio846.notely.test>\n", "https://e.customeriomail.com/e/c/x", "notely.test", ""},
 		{"Salesforce", firm, "https://cl.s10.exct.net/?qs=1", "notely.test s10.y.mc.salesforce.com", ""},
+		{"beehiiv", bouncing, "https://link.mail.beehiiv.com/ss/c/x", "notely.test", ""},
+		{"a customer's page there", bouncing, "https://lure.beehiiv.com/p/x", "notely.test", away},
+		{"CleverReach", firm, "https://1.seu2.cleverreach.com/c/x", "notely.test crsend.com", ""},
 		{"an unlisted service", firm, "http://click.service.test/1", "notely.test service.test", ""},
 		{"a page for anybody at a signer", firm, "https://sites.google.com/a", "notely.test google.com", "links.hosting " + away},
 	} {
