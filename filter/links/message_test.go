@@ -234,6 +234,14 @@ func TestWrapped(t *testing.T) {
 		"https://urldefense.proofpoint.com/v2/url?u=https-3A__www.good.test_a&d=x",
 		"https://nam01.safelinks.protection.outlook.com/?url=https%3A%2F%2Fwww.good.test%2Fa&data=05",
 		"https://protect-eu.mimecast.com/s/AbCdE?domain=good.test",
+		"https://url.uk.m.mimecastprotect.com/s/AbCdE?domain=good.test",
+		"https://shared.outlook.inky.com/link?domain=www.good.test&t=h.x",
+		"https://urldefense.us/v2/url?u=https-3A__www.good.test_a&d=x",
+		"https://protect.checkpoint.com/v2/r01/___https://www.good.test___.YzJ1OnJh",
+		"https://url.avanan.click/v2/___https://www.good.test/a___.YXAzOnJh",
+		"https://eu-west-1.protection.sophos.com/?d=good.test&u=aHR0cHM6Ly93d3cuZ29vZC50ZXN0L2E=&i=x",
+		"https://linkprotect.cudasvc.com/url?a=https%3a%2f%2fwww.good.test%2fa&c=E",
+		"https://secure-web.cisco.com/1x/https%3A%2F%2Fwww.good.test%2Fa",
 		"https://archive.test/2020/http:/www.good.test/a",
 		"https://links.click.test/CL0/https:%2F%2Fwww.good.test%2Fa%3Fto=b%2540c.test/1/0102-3d/x=30",
 	} {
@@ -245,6 +253,9 @@ func TestWrapped(t *testing.T) {
 				t.Errorf("%s: rules %v, links %v", href, rules, got)
 			}
 		}
+	}
+	if got, rules := see(t, message("", "https://ctp.trendmicro.com/wis/clicktime/v1/query?url=www.example.com&umid=1\r\n")); !slices.Contains(rules, RuleRedirector) {
+		t.Errorf("a target without a scheme: %v", got)
 	}
 	if _, rules := see(t, message("Content-Type: text/html", `<a href="https:/www.good.test/a">x</a>`)); !slices.Contains(rules, RuleObfuscated) {
 		t.Errorf("one slash in a link itself: %v", rules)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"sluice/internal/mail/gateway"
 	"sluice/internal/parse/byteset"
 )
 
@@ -41,9 +42,13 @@ func inner(rest string, f func(string) bool) {
 		if end := strings.IndexByte(value, '&'); end >= 0 && strings.LastIndexByte(rest[:i], '?') >= 0 {
 			value = value[:end]
 		}
-		isDefended := strings.HasSuffix(rest[:i], "/v3/__")
-		if i += len(value); isDefended {
+		before := rest[:i]
+		if i += len(value); strings.HasSuffix(before, "/v3/__") {
 			value = proofpoint3(value)
+		} else if strings.HasSuffix(before, "/___") { // Check Point's ___TARGET___.TOKEN
+			if end := strings.LastIndex(value, "___."); end > colon {
+				value = value[:end]
+			}
 		}
 		// The first escape is that of the colon, or of the slash after it.
 		if escape := strings.TrimPrefix(value[colon:], ":"); strings.HasPrefix(escape, "%") {
@@ -149,12 +154,10 @@ type shape struct {
 }
 
 var shapes = []shape{
-	{"urldefense.proofpoint.com", "/v2/", proofpoint},
 	{"google.com", "/amp/s/", func(rest string) string { return "https://" + rest[len("/amp/s/"):] }},
 	{"google.com", "/amp/", func(rest string) string { return "http://" + rest[len("/amp/"):] }},
 	{"cdn.ampproject.org", "/c/s/", func(rest string) string { return "https://" + rest[len("/c/s/"):] }},
 	{"cdn.ampproject.org", "/c/", func(rest string) string { return "http://" + rest[len("/c/"):] }},
-	{"mimecast.com", "/s/", domainTarget},
 	{"google.com", "/url?", bareTarget}, // a target with a scheme is found by inner
 	{"facebook.com", "/l.php?", bareTarget},
 }
@@ -220,6 +223,14 @@ func domainTarget(rest string) string {
 
 // shapeTarget returns the target of a known redirector, or "".
 func shapeTarget(host, rest string) string {
+	switch form := gateway.FormAt(host); {
+	case form == gateway.Dashed && strings.HasPrefix(rest, "/v2/"):
+		return proofpoint(rest)
+	case form == gateway.Hinted:
+		return domainTarget(rest)
+	case form == gateway.Whole:
+		return bareTarget(rest)
+	}
 	for _, k := range shapes {
 		if len(rest) < 2 || rest[1] != k.path[1] {
 			continue
@@ -229,6 +240,12 @@ func shapeTarget(host, rest string) string {
 		}
 	}
 	return ""
+}
+
+// namesTarget reports whether a link has another address inside it.
+func namesTarget(host, rest string) (found bool) {
+	inner(rest, func(string) bool { found = true; return false })
+	return found || shapeTarget(host, rest) != ""
 }
 
 // hostLen returns the length of the host at the start of s.

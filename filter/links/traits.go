@@ -11,6 +11,7 @@ import (
 	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
 	"sluice/internal/mail/dnsname"
+	"sluice/internal/mail/gateway"
 	"sluice/stream/mime"
 )
 
@@ -161,6 +162,12 @@ func (t *traits) addTarget(domain string) {
 func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
 	if depth == 1 {
 		s.traits.clickable++
+	}
+	if form := gateway.FormAt(h.name); form != 0 && h.domain != s.traits.from && namesTarget(h.name, rest) {
+		if form == gateway.Hinted {
+			s.traits.sum.AddTarget(h.domain, true)
+		}
+		return // the target is judged in its place
 	}
 	isOwn := s.isOwn(h.domain)
 	if at.page != nil && at.page.isMail() && (!isOwn || h.domain == s.traits.from) {

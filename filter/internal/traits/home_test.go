@@ -109,6 +109,8 @@ func TestNoticesOfFirms(t *testing.T) {
 	wantRules(t, "a forged one", firm+at(signIn, "notely.test"), []string{}, "headers.subject_to links.recipient")
 	wantRules(t, "one to a stranger", firm+at(signIn, "lure.test"), own, "headers.subject_to links.lone links.recipient")
 	wantRules(t, "under a borrowed name", "From: Mail Quota <a@notely.test>\nTo: bob@y.test\n"+at(signIn, "notely.test"), own, "headers.subject_to links.recipient")
+	wantRules(t, "behind a gateway", firm+at(signIn, "url.avanan.click/v2/___https://notely.test"), own, "links.redirector")
+	wantRules(t, "that names no target", firm+at(signIn, "urldefense.com"), own, "headers.subject_to links.lone links.recipient")
 	wantRules(t, "a shop names its carrier", at(shipped, "toi.kuronekoyamato.co.jp"), own, "")
 	wantRules(t, "and leads to a stranger", at(shipped, "lure.test"), own, "headers.subject_brand")
 	wantRules(t, "a bank's alert", firm+alert, own, "")

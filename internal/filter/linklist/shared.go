@@ -6,6 +6,7 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	"sluice/filter/sites"
+"sluice/internal/mail/gateway"
 )
 
 // services are domains whose hosts all serve many customers, and which package sites does not know as such: most get
@@ -20,7 +21,6 @@ var services = strings.Fields(`
 	backblazeb2.com wasabisys.com jotform.com ipfs.io sharepoint.com wordpress.com tumblr.com medium.com zendesk.com
 	sendgrid.net list-manage.com mailchi.mp mandrillapp.com mjt.lu rs6.net awstrack.me hubspotlinks.com klclick.com
 	exct.net pstmrk.it sparkpostmail.com onelink.me app.link
-	urldefense.com proofpoint.com mimecast.com mimecastprotect.com cudasvc.com
 `)
 
 // IsShared reports whether a host serves many customers. A name below a hosting service is one customer's, unless it is
@@ -38,5 +38,5 @@ func IsShared(known *sites.List, host, domain string) bool {
 		}
 	}
 	suffix, _ := publicsuffix.PublicSuffix(host)
-	return suffix == host && !isIP(host)
+	return suffix == host && !isIP(host) || gateway.FormAt(host) != 0
 }
