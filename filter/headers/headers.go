@@ -145,11 +145,11 @@ func (s *scanner) putOff(f policy.Finding) {
 	})
 }
 
-// publishUnlessHome publishes a trait that a firm's notice may have, as when a shop names its carrier.
-func (s *scanner) publishUnlessHome(f policy.Finding) {
+// publishUnless publishes a trait that a firm's mail may have, as when a shop names its carrier.
+func (s *scanner) publishUnless(f policy.Finding, isHonest func(traits.Proof) bool) {
 	ch, sum := s.channel, s.traits
 	sum.WhenPlaced(func(p traits.Proof) {
-		if !sum.IsNotice(p) {
+		if !isHonest(p) {
 			sum.Publish(ch, f)
 		}
 	})
@@ -161,8 +161,12 @@ func (s *scanner) judgeTraits(rules []rule) {
 		if f, hit := rules[i].judge(&s.message); hit && s.message.excused {
 			s.putOff(f)
 		} else if hit && f.Rule == brandInSubject.Name {
-			s.publishUnlessHome(f)
-		} else if hit && !s.holdBack(f) {
+			s.publishUnless(f, s.traits.IsNotice)
+		} else if !hit || s.holdBack(f) {
+			continue
+		} else if f.Rule == brandInName.Name && traits.HasMeetings(f.Detail) && !s.message.fromIs(sites.Hosting|sites.Cheap) {
+			s.publishUnless(f, s.traits.Invites)
+		} else {
 			s.traits.Publish(s.channel, f)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 // often than good mail, and less for rules that often match together. README.md has the rates. Of
 // several rules with the same cause only the first counts.
 var traitRules = []rule{
-	{named("headers.from_brand"), single(aboutBrand, (*message).claims)},
+	{brandInName, single(aboutBrand, (*message).claims)},
 	{brandInSubject, single(aboutBrand, (*message).findBrandInSubject)},
 	{named("headers.from_hosting"), single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Hosting) }))},
 	{named("headers.from_cheap"), single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Cheap) }))},
@@ -106,7 +106,7 @@ func hasKana(text []byte) bool {
 	return !ascii(text) && bytes.ContainsFunc(text, func(r rune) bool { return r >= 'ぁ' && r <= 'ヺ' })
 }
 
-var brandInSubject = named("headers.subject_brand")
+var brandInName, brandInSubject = named("headers.from_brand"), named("headers.subject_brand")
 
 // calledByAddress is the only trait that is about single recipients.
 var calledByAddress = named("headers.subject_to")

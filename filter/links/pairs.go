@@ -64,6 +64,29 @@ func (t *traits) writesOpenly(p sums.Proof) bool {
 	return p.BelievesAuthor() && !s.Concealed && s.Brand == "" && !s.ClaimsOwn && (!s.Unrelated || s.Personal || t.sites.Of(t.from)&sites.Mailbox != 0)
 }
 
+// isLone reports whether all anchors of a short page lead to one site.
+func (t *traits) isLone() bool { return t.letters < muchText && t.targets[1] == "" }
+
+// countHonestLink returns the points for a lone link to a form, a meeting, or what may be an unlisted click counter. Such
+// a link also costs the message the starter model's half, and must not count twice.
+func (t *traits) countHonestLink(p sums.Proof, away bool) float64 {
+	switch {
+	case !away || !t.isLone() || t.listed || t.sum.Urges:
+	case t.isCircular(p):
+		return Rules[elsewhere].Score
+	case t.sum.UsesService(p) && t.writesOpenly(p) && !t.rented && t.sites.Of(t.from)|t.sites.Of(t.targets[0]) == 0:
+		return Rules[lonePage].Score
+	}
+	return 0
+}
+
+// isCircular reports whether a believed author asks people to fill in a form or to join a meeting. Few have those on
+// their own site, so the link is a trait of an ordinary template.
+func (t *traits) isCircular(p sums.Proof) bool {
+	s := t.sum
+	return s.Invites(p) || t.form != nil && p.BelievesAuthor() && !s.Urges && s.Brand == "" && !s.ClaimsOwn && !t.sites.IsService(t.from) && !t.isFalseSurvey()
+}
+
 // leavesBrand reports whether the message goes by a brand's name, and an anchor leads to a site that is not the brand's.
 func (t *traits) leavesBrand() bool {
 	return t.sum.Brand != "" && slices.ContainsFunc(t.targets[:], func(site string) bool { return site != "" && t.sites.Claimed(t.sum.Brand, site) != "" })
@@ -71,15 +94,16 @@ func (t *traits) leavesBrand() bool {
 
 // judgePairs publishes the traits that need both the header and the body. away reports that no link leads to the sender's site.
 // phrased is for sender.Description.
-func (t *traits) judgePairs(away bool, phrased float64) {
+func (t *traits) judgePairs(p sums.Proof, away bool, phrased float64) {
 	throwaway := t.isThrowaway()
 	sender.Described.Publish(t.ch, sender.Description{
 		Clickable: t.clickable, Home: t.home, OwnPicture: t.ownPicture, Throwaway: throwaway, Demand: t.isDemand(), Application: t.isApplication(), Phrased: phrased,
+		Relayed: t.sum.IsRelayedNotice(p),
 	})
 	if throwaway && t.ownLinks.direct && !t.secure {
 		t.publishForStranger(throwawaySite)
 	}
-	if away && t.anchors <= fewLinks && !t.listed && !t.isReply() && (t.sum.ClaimsOwn || t.leavesBrand()) {
+	if away && t.anchors <= fewLinks && !t.listed && !t.isReply() && (t.sum.ClaimsOwn || t.leavesBrand() && !t.sum.Invites(p)) {
 		t.publishForStranger(borrowedName)
 	}
 	if t.freePicture && t.targets[0] != "" && !t.home && !t.isReply() {

@@ -46,6 +46,9 @@ type traits struct {
 	freePicture bool // one is loaded from a service where anybody can put it
 	ownPicture  bool // or from the domain in From
 
+	form       *filter.Part // a link in this part leads to a form
+	hostedForm bool         // and links.hosting waits for who has sent it
+
 	// These are known at the end.
 	home         bool // a link leads to the sender's site
 	rented       bool // one has points for leading to free hosting or a shortener
@@ -165,7 +168,7 @@ func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
 	}
 	if form := gateway.FormAt(h.name); form != 0 && h.domain != s.traits.from && namesTarget(h.name, rest) {
 		if form == gateway.Hinted {
-			s.traits.sum.AddTarget(h.domain, true)
+			s.traits.sum.AddTarget(h.name, h.domain, true)
 		}
 		return // the target is judged in its place
 	}
@@ -177,11 +180,15 @@ func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
 		return
 	}
 	if h.domain == s.traits.from {
-		s.traits.sum.AddTarget(h.domain, false)
+		s.traits.sum.AddTarget(h.name, h.domain, false)
 		return
 	}
 	k := s.kindOf(h)
-	s.traits.sum.AddTarget(h.domain, k&(sites.Short|sites.Hosting) != 0)
+	s.traits.sum.AddTarget(h.name, h.domain, k&(sites.Short|sites.Hosting) != 0)
+	if t := &s.traits; (k != 0 || t.isLetter()) && sums.IsForm(h.name, rest) {
+		t.form, t.hostedForm = at.part, t.hostedForm || k&(sites.Short|sites.Hosting) != 0
+		return
+	}
 	if k&sites.Short != 0 {
 		s.note(shortened, at, "")
 	}
@@ -253,7 +260,12 @@ func (s *scanner) judgeTraits() {
 	if t.inPDF != "" && !t.mixedPDF && t.inPDF != t.from && !s.isOwn(t.inPDF) && t.anchors == 0 && t.wording.Length() < fewWords {
 		s.note(onlyInPDF, place{}, "")
 	}
-	t.rented = s.notes[hosted].state == noted || s.notes[shortened].state == noted
+	t.rented = t.hostedForm || s.notes[hosted].state == noted || s.notes[shortened].state == noted
+	// Beside another doubtful link, a form may be a decoy.
+	if t.hostedForm && s.notes[hosted].state|s.notes[madeUp].state|s.notes[shortened].state|s.notes[cheap].state != 0 {
+		s.note(hosted, place{part: t.form}, "")
+		t.form, t.hostedForm = nil, false
+	}
 	s.publishFirst(hosted, madeUp, shortened, cheap)
 	s.publishFirst(hiddenText)
 	s.publishFirst(onlyInPDF)
@@ -262,6 +274,8 @@ func (s *scanner) judgeTraits() {
 	if !t.isReply() {
 		s.readWithPDF()
 	}
+	words := &t.wording.Points
+	t.sum.Urges = t.falseInvoice || words[phrases.Threat]+words[phrases.Lure]+words[phrases.Scam]+words[phrases.Callback] >= 2
 	kept := *t // the scanner may have its next message by then
 	kept.ch, kept.envelope, kept.picture, kept.called = s.ch, s.envelope, s.notes[pictureOnly], slices.Clone(t.called)
 	t.sum.WhenPlaced(kept.judge)
@@ -285,7 +299,10 @@ func (t *traits) judge(p sums.Proof) {
 		t.sum.Publish(t.ch, Rules[pictureOnly].Finding(t.picture.part))
 	}
 	away := t.targets[0] != "" && !t.home && !isPicture
-	t.judgePairs(away, t.judgeWording(p))
+	if t.hostedForm && !t.isCircular(p) {
+		t.sum.Publish(t.ch, Rules[hosted].Finding(t.form))
+	}
+	t.judgePairs(p, away, t.judgeWording(p)+t.countHonestLink(p, away))
 	if away {
 		t.sum.WhenChecked(t.judgeTargets)
 	}
@@ -304,9 +321,9 @@ func (t *traits) judgeTargets(p sums.Proof) {
 	byReport := t.listed && p.Unreported().BelievesList()
 	switch {
 	case t.listed && p.BelievesList():
-	case t.rented && t.writesOpenly(p): // the same link has been counted
+	case t.rented && t.writesOpenly(p) && !(t.hostedForm && t.isCircular(p)): // the same link has been counted
 	case t.invites && slices.ContainsFunc(t.targets[:], p.Authenticates): // a calendar service cannot sign for its user
-	case t.letters < muchText && t.targets[1] == "":
+	case t.isLone() && !t.isCircular(p):
 		t.sum.Publish(t.ch, sums.Forfeit(Rules[lonePage].Finding(nil), byReport))
 	default:
 		t.sum.PublishTemplate(t.ch, sums.Forfeit(Rules[elsewhere].Finding(nil), byReport), p)

@@ -130,6 +130,12 @@ func (t *traits) isApplication() bool {
 	return t.wording.Points[phrases.Application] >= leastApplication && !t.sum.Concealed && !t.listed && t.wording.Points[phrases.Scam] < 2
 }
 
+// isFalseSurvey reports whether a letter promises a reward for a survey, under a name that does not fit its address.
+func (t *traits) isFalseSurvey() bool {
+	words := &t.wording.Points
+	return words[phrases.Survey] > 0 && words[phrases.Reward] > 0 && t.sum.Unrelated && (!t.sum.Personal || t.isThrowaway()) && t.clickable > 0 && t.isLetter()
+}
+
 // countPoints returns the points for each kind of phrases. Scams imitate polite and formal letters, so such phrases count
 // for them. But the starter model reads these too: they count only beside another sign, and never in a demand.
 func (t *traits) countPoints() [phrases.Kinds]int {
@@ -179,7 +185,7 @@ func (t *traits) findWording(points [phrases.Kinds]int) (found ruleSet) {
 	if t.wording.Wallet && points[phrases.Extortion] >= 2 && t.isLetter() {
 		found |= 1 << wallet
 	}
-	if points[phrases.Survey] > 0 && points[phrases.Reward] > 0 && t.sum.Unrelated && (!t.sum.Personal || t.isThrowaway()) && t.clickable > 0 && t.isLetter() {
+	if t.isFalseSurvey() {
 		found |= 1 << survey
 	}
 	switch { // everyday letters have a phrase or two, and must not get both

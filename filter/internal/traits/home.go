@@ -63,6 +63,12 @@ func (s *Sum) LeadsHome(p Proof) bool {
 // IsNotice reports whether a message stays home, and the name in From fits its domain.
 func (s *Sum) IsNotice(p Proof) bool { return !s.Unrelated && !s.ClaimsOwn && s.StaysHome(p) }
 
+// IsRelayedNotice reports whether a message has lost its proof on the way, and all links and replies lead to the domain in
+// From. A forger has to lead somewhere else.
+func (s *Sum) IsRelayedNotice(p Proof) bool {
+	return p.isRelayed() && s.HasOwnLink(p) && len(s.ways.others) == 0 && !s.Concealed
+}
+
 // StaysHome reports whether a firm writes from its authenticated domain, and each link leads there or to a known
 // company, such as a carrier. Phishing has to lead somewhere else.
 func (s *Sum) StaysHome(p Proof) bool {
@@ -87,6 +93,11 @@ func (s *Sum) isCounted(l Link, p Proof) bool {
 	}
 	service := findBounceService(s.ways.envelope.From)
 	return (service == l.Domain || slices.Contains(signers, service)) && p.Authenticates(filter.RegisteredDomain(s.ways.envelope.From.Domain()))
+}
+
+// UsesService reports whether a firm's bounces go to another address than its own, as they do at any sending service.
+func (s *Sum) UsesService(p Proof) bool {
+	return p.IsFirm() && s.ways.envelope.From.Domain() != "" && !strings.HasPrefix(p.address, strings.ToLower(s.ways.envelope.From.Local())+"@")
 }
 
 // findBounceService returns the domain of the service whose form an envelope sender has, or "". For large customers

@@ -123,7 +123,7 @@ func TestNoticesOfFirms(t *testing.T) {
 func TestSurveyOfAPerson(t *testing.T) {
 	const survey = "\nTo: bob@y.test\n" + page + `Fill in our survey, and get a free lunch. <a href="https://forms.gle/a">Open</a>` + "\n"
 	for _, local := range []string{"dana.fox", "d.fox", "fox_dana", "dfox", "danaf", "Dana"} {
-		wantRules(t, local, "From: Dana Fox <"+local+"@notely.test>"+survey, own, "links.hosting")
+		wantRules(t, local, "From: Dana Fox <"+local+"@notely.test>"+survey, own, "links.elsewhere")
 	}
 	wantRules(t, "forged", "From: Dana Fox <dana.fox@notely.test>"+survey, []string{}, "links.hosting links.lone")
 	wantRules(t, "no person", "From: Hardware Rewards <rewards@notely.test>"+survey, own, "links.hosting links.lone text.survey")

@@ -23,7 +23,7 @@ const (
 	// is refused.
 	Most = 13.0
 	// MostForTemplate is the most that the traits of an ordinary template add together, unless From
-	// is known not to be authenticated: 1.6 points. Receipts and bookings have all of them.
+	// is known not to be authenticated, and no forwarder explains that: 1.6 points. Receipts and bookings have all of them.
 	MostForTemplate = 1.6
 )
 
@@ -44,9 +44,13 @@ type Sum struct {
 	// Misleads reports that an anchor shows another site than it leads to, so that an address in the text proves nothing.
 	// Package links sets it.
 	Misleads bool
+	// Urges reports that the text has a few phrases of fraud. Package links sets it when the message has ended.
+	Urges bool
 
 	target  string // the registered domain to which links lead that readers can click
 	several bool   // they lead to others too
+	joins   bool   // one leads to a meeting at Brand
+	strays  bool   // one has no place in an invitation to that
 	ways    ways
 
 	mu       sync.Mutex // guards what follows
@@ -78,11 +82,15 @@ func Of(ch *filter.Channel, e *filter.Envelope, authenticates bool) *Sum {
 	return s
 }
 
-// AddTarget notes the registered domain of a link that readers can click. shared reports that anybody can get a page there.
+// AddTarget notes the host and registered domain of a link that readers can click. shared reports that anybody can get a page there.
 // Only scanners may call it.
-func (s *Sum) AddTarget(domain string, shared bool) {
+func (s *Sum) AddTarget(host, domain string, shared bool) {
 	s.several = s.several || shared || s.target != "" && s.target != domain
 	s.target = domain
+	if m, found := meetings[s.Brand]; found {
+		joins := m.join.MatchString(host)
+		s.joins, s.strays = s.joins || joins, s.strays || !joins && !m.help.MatchString(host)
+	}
 }
 
 // OnlyTarget returns the registered domain to whose owner all links lead, or "".
@@ -94,9 +102,10 @@ func (s *Sum) OnlyTarget() string {
 }
 
 func (s *Sum) addIdentity(i filter.Identity) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.proof.broken = s.proof.broken || i.Method == "dmarc" && i.Result == "fail" && i.Policy != "none"
 	if i.Authenticates && i.Domain != "" {
-		s.mu.Lock()
-		defer s.mu.Unlock()
 		s.proof.domains = append(s.proof.domains, filter.RegisteredDomain(i.Domain))
 	}
 }
@@ -138,11 +147,13 @@ type Proof struct {
 	shared  bool     // and is at a provider that gives anybody an address
 	known   bool     // and the recipients' tenant knows the author
 	demoted bool     // or would, had he not been reported
+	broken  bool     // From fails a DMARC policy of quarantine or reject
+	address string   // in From
 	domains []string // registered domains that authenticate the message
 }
 
 func (p Proof) of(from sender.Sender) Proof {
-	p.checked, p.author, p.shared = true, from.Name != "", from.Freemail
+	p.checked, p.author, p.shared, p.address = true, from.Name != "", from.Freemail, from.Author
 	return p
 }
 
@@ -151,6 +162,9 @@ func (p Proof) IsFirm() bool { return p.author && !p.shared }
 
 // BelievesAuthor reports whether From is authenticated, or nothing is checked, as in a file.
 func (p Proof) BelievesAuthor() bool { return p.author || !p.checked }
+
+// isRelayed reports whether the message has the points of auth.relayed for its missing proof.
+func (p Proof) isRelayed() bool { return p.broken && len(p.domains) > 0 }
 
 // KnowsAuthor reports whether From is authenticated, and is a known sender's.
 func (p Proof) KnowsAuthor() bool { return p.known }
@@ -227,7 +241,7 @@ func (s *Sum) Publish(ch *filter.Channel, f policy.Finding) {
 
 // PublishTemplate is Publish for a trait that ordinary templates have.
 func (s *Sum) PublishTemplate(ch *filter.Channel, f policy.Finding, p Proof) {
-	if p.BelievesAuthor() {
+	if p.BelievesAuthor() || p.isRelayed() && s.HasOwnLink(p) {
 		s.mu.Lock()
 		s.template = s.template.take(&f, MostForTemplate)
 		s.mu.Unlock()

@@ -29,7 +29,7 @@ var Replies = Table{
 // Starter has the rules of the module starter.
 var Starter = Table{
 	{Name: "learned.starter", Reason: likeKnownSpam, Text: "A stranger's text reads like spam to the model that ships with Sluice.",
-		Note: "Scores up to 5, and half of that for a reply, an authenticated formal demand or job application, bulk mail, mail from a private network or the recipient's domain, and mail that links to its authenticated sender, only to the recipient, or to more than two sites. Bulk mail and links earn no half if a few links all lead into a domain that has nothing to do with its sender's name. Words that `text.sales`, `text.pitch`, `text.callback`, `text.threat` or `text.survey` have counted do not count again, if From is authenticated and its name fits its address. Never tags alone, and never counts up to `reject`. Only the greater of it and `learned.score` counts; `learned.good` silences it."},
+		Note: "Scores up to 5, and half of that for a reply, an authenticated formal demand or job application, bulk mail, mail from a private network or the recipient's domain, forwarded mail that links only to its sender, and mail that links to its authenticated sender, only to the recipient, or to more than two sites. Bulk mail and links earn no half if a few links all lead into a domain that has nothing to do with its sender's name. Words that `text.sales`, `text.pitch`, `text.callback`, `text.threat` or `text.survey` have counted do not count again, if From is authenticated and its name fits its address. Nor does a lone link to a form, to a meeting or from a sending service. Never tags alone, and never counts up to `reject`. Only the greater of it and `learned.score` counts; `learned.good` silences it."},
 	ignoredFailure("starter.failed"),
 }
 

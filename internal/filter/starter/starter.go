@@ -161,6 +161,8 @@ func (s *scanner) findExcuse() string {
 		return "it links to many sites"
 	case from.Name != "" && !strings.Contains(from.Name, "@") && (s.described.Home || s.described.OwnPicture):
 		return "it links to its authenticated sender"
+	case s.described.Relayed:
+		return "it was passed on, and links only to its sender"
 	case from.Name != "" && !strings.Contains(from.Name, "@") && s.sites[1] == "" && s.isRecipients(s.sites[0]):
 		return "it links only to the recipient's site, as a form does"
 	case from.Client.IsPrivate():
