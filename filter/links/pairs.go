@@ -72,7 +72,7 @@ func (t *traits) isLone() bool { return t.letters < muchText && t.targets[1] == 
 func (t *traits) countHonestLink(p sums.Proof, away bool) float64 {
 	switch {
 	case !away || !t.isLone() || t.listed || t.sum.Urges:
-	case t.isCircular(p):
+	case t.isCircular(p) && (p.IsFirm() || t.sum.Concealed): // a freemail address has no half to lose, but Bcc leaves it little room
 		return Rules[elsewhere].Score
 	case t.sum.UsesService(p) && t.writesOpenly(p) && !t.rented && t.sites.Of(t.from)|t.sites.Of(t.targets[0]) == 0:
 		return Rules[lonePage].Score
