@@ -25,7 +25,7 @@ var Links = Table{
 		Note: "Counts in addition to svg.active."},
 	{Name: "limit.links", Score: 0.5, Reason: tooMuchContent, Text: "The message has too many links or embedded files to check them all."},
 	{Name: "links.hosting", Score: 2, Reason: spamLinks, Text: "A link that readers can click leads to a service where anybody can get a page or a subdomain.",
-Note: notForForms},
+		Note: notForForms},
 	{Name: "links.short", Score: 1.2, Reason: hiddenTarget, Text: "A link that readers can click uses a URL shortener, which hides its target."},
 	{Name: "links.cheap", Score: 1, Reason: spamLinks, Text: "A link that readers can click leads to a top-level domain that is often abused."},
 	{Name: "links.picture", Score: 4, Reason: onlyPicture, Text: "A page is little more than a picture with a link, and no link leads to the sender's site."},
@@ -93,7 +93,7 @@ var LinkLists = Table{
 }
 
 const (
-	notTwice  = "Does not apply if the reader can unsubscribe. Nor beside links.hosting or links.short, if From is authenticated and its name fits its address."
+	notTwice    = "Does not apply if the reader can unsubscribe. Nor beside links.hosting or links.short, if From is authenticated and its name fits its address."
 	notForForms = "Does not apply to a form at a well-known service, if From is authenticated, borrows no name, and the text does not read like fraud."
-	notAtHome = "Does not apply if a firm writes from its authenticated domain under its own name, and links only to itself and to known companies."
+	notAtHome   = "Does not apply if a firm writes from its authenticated domain under its own name, and links only to itself and to known companies."
 )

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	"sluice/filter/sites"
-"sluice/internal/mail/gateway"
+	"sluice/internal/mail/gateway"
 )
 
 // services are domains whose hosts all serve many customers, and which package sites does not know as such: most get
