@@ -55,6 +55,9 @@ func TestCountedClicks(t *testing.T) {
 		{"also under the customer's name", bouncing, klaviyo, "notely.test", ""},
 		{"Customer.io", firm + "Return-Path: <postmaster@cio846.notely.test>\n", "https://e.customeriomail.com/e/c/x", "notely.test", ""},
 		{"Salesforce", firm, "https://cl.s10.exct.net/?qs=1", "notely.test s10.y.mc.salesforce.com", ""},
+		{"beehiiv", bouncing, "https://link.mail.beehiiv.com/ss/c/x", "notely.test", ""},
+		{"a customer's page there", bouncing, "https://lure.beehiiv.com/p/x", "notely.test", away},
+		{"CleverReach", firm, "https://1.seu2.cleverreach.com/c/x", "notely.test crsend.com", ""},
 		{"an unlisted service", firm, "http://click.service.test/1", "notely.test service.test", ""},
 		{"a page for anybody at a signer", firm, "https://sites.google.com/a", "notely.test google.com", "links.hosting " + away},
 	} {
@@ -106,6 +109,8 @@ func TestNoticesOfFirms(t *testing.T) {
 	wantRules(t, "a forged one", firm+at(signIn, "notely.test"), []string{}, "headers.subject_to links.recipient")
 	wantRules(t, "one to a stranger", firm+at(signIn, "lure.test"), own, "headers.subject_to links.lone links.recipient")
 	wantRules(t, "under a borrowed name", "From: Mail Quota <a@notely.test>\nTo: bob@y.test\n"+at(signIn, "notely.test"), own, "headers.subject_to links.recipient")
+	wantRules(t, "behind a gateway", firm+at(signIn, "url.avanan.click/v2/___https://notely.test"), own, "links.redirector")
+	wantRules(t, "that names no target", firm+at(signIn, "urldefense.com"), own, "headers.subject_to links.lone links.recipient")
 	wantRules(t, "a shop names its carrier", at(shipped, "toi.kuronekoyamato.co.jp"), own, "")
 	wantRules(t, "and leads to a stranger", at(shipped, "lure.test"), own, "headers.subject_brand")
 	wantRules(t, "a bank's alert", firm+alert, own, "")
@@ -118,7 +123,7 @@ func TestNoticesOfFirms(t *testing.T) {
 func TestSurveyOfAPerson(t *testing.T) {
 	const survey = "\nTo: bob@y.test\n" + page + `Fill in our survey, and get a free lunch. <a href="https://forms.gle/a">Open</a>` + "\n"
 	for _, local := range []string{"dana.fox", "d.fox", "fox_dana", "dfox", "danaf", "Dana"} {
-		wantRules(t, local, "From: Dana Fox <"+local+"@notely.test>"+survey, own, "links.hosting")
+		wantRules(t, local, "From: Dana Fox <"+local+"@notely.test>"+survey, own, "links.elsewhere")
 	}
 	wantRules(t, "forged", "From: Dana Fox <dana.fox@notely.test>"+survey, []string{}, "links.hosting links.lone")
 	wantRules(t, "no person", "From: Hardware Rewards <rewards@notely.test>"+survey, own, "links.hosting links.lone text.survey")
