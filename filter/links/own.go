@@ -6,10 +6,8 @@ import (
 	"strings"
 
 	"sluice/internal/mail/dnsname"
+	"sluice/internal/mail/ipaddr"
 )
-
-// sharedSpace is the address space of RFC 6598, which VPNs use.
-var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
 
 // isOwn reports whether a registered domain is the reader's own: that of a recipient, or a host inside his network.
 // No stranger gains by a link there, so it is no trait. Nor does it count as the sender's site, as anybody can add one.
@@ -47,7 +45,7 @@ func isInner(host string) bool {
 	if isDigit(host[dot+1]) || strings.IndexByte(host, ':') >= 0 {
 		a, err := netip.ParseAddr(strings.Trim(host, "[]"))
 		a = a.Unmap()
-		return err == nil && (a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() || sharedSpace.Contains(a))
+		return err == nil && ipaddr.IsPrivate(a)
 	}
 	switch host[dot+1:] { // by RFC 6762 and its appendix G, by RFC 8375, or by habit
 	case "local", "localhost", "localdomain", "internal", "intranet", "intern", "private", "corp", "home", "lan", "svc":

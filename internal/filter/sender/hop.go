@@ -8,6 +8,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/auth/dkim"
+	"sluice/internal/mail/ipaddr"
 )
 
 const (
@@ -61,12 +62,9 @@ func isTrusted(a netip.Addr, exempt []netip.Prefix) bool {
 	return filter.Within(exempt, a) || a == localhost || a == netip.IPv6Loopback()
 }
 
-// sharedSpace has the addresses that providers and clusters use inside (RFC 6598).
-var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
-
 // isOutside reports whether a is an address, and can be no step inside a relay.
 func isOutside(a netip.Addr, exempt []netip.Prefix) bool {
-	return a.IsValid() && !isTrusted(a, exempt) && !a.IsPrivate() && !a.IsLinkLocalUnicast() && !a.IsUnspecified() && !sharedSpace.Contains(a)
+	return a.IsValid() && !isTrusted(a, exempt) && (a.IsLoopback() || !ipaddr.IsPrivate(a)) && !a.IsUnspecified()
 }
 
 // namesOutsider reports whether a field has an outside address anywhere.
