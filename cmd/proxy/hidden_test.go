@@ -65,7 +65,7 @@ func TestNameInUTF16WithoutMark(t *testing.T) {
 
 func TestPDFInsideXDP(t *testing.T) {
 	t.Parallel()
-	pdf := inBase64("%PDF-1.4\n1 0 obj\n<< /Type /Catalog /OpenAction << /S /Launch /F (notes.txt) >> >>\nendobj\ntrailer\n<< /Root 1 0 R >>\n%%EOF\n")
+	pdf := inBase64("%PDF-1.4\n1 0 obj\n<< /Type /Catalog /OpenAction << /S /Launch /F (notes.bat) >> >>\nendobj\ntrailer\n<< /Root 1 0 R >>\n%%EOF\n")
 	const declaration = `<?xml version="1.0"?>` + "\r\n" + `<?xfa generator="x"?>` + "\r\n"
 	form := func(prefix, chunks string) string {
 		return "<" + prefix + `xdp xmlns:xdp="http://ns.adobe.com/xdp/"><pdf xmlns="http://ns.adobe.com/xdp/pdf/"><document>` + chunks + "</document></pdf></" + prefix + "xdp>"

@@ -121,7 +121,8 @@ func (s *scanner) judgeTypes(p *filter.Part) {
 }
 
 func (s *scanner) judgeType(p *filter.Part, t unpack.Type) {
-	s.ban(p, "", t == unpack.TypeOneNote && s.notes.has(p), func(l *List) (string, bool) { return l.Type(t) })
+	harmless := t == unpack.TypeOneNote && s.notes.has(p) || t == unpack.TypeJar && borrowsManifest(p)
+	s.ban(p, "", harmless, func(l *List) (string, bool) { return l.Type(t) })
 }
 
 // ban refuses p for the lists that have it, and reports whether there are any. If p is harmless, an entry of the default

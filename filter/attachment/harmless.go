@@ -32,8 +32,11 @@ func isNamedBySubject(p *filter.Part, ext string) bool {
 // isNamedByID reports whether p is a picture by its octets, and its name ends in a domain.
 // QUIRK: mail libraries name an inline picture by its Content-ID, such as logo@shop.com.
 func isNamedByID(p *filter.Part, name, ext string) bool {
-	return p.MIME != nil && (strings.Contains(name, "@") || ext == "com" && !p.MIME.Attached) && endsDomain(ext) &&
-		len(p.Types) == 1 && p.Types[0].Family() == unpack.TypePNG.Family() && p.Types[0] != unpack.TypeSVG
+	return p.MIME != nil && (strings.Contains(name, "@") || ext == "com" && !p.MIME.Attached) && endsDomain(ext) && isPicture(p)
+}
+
+func isPicture(p *filter.Part) bool {
+	return len(p.Types) == 1 && p.Types[0].Family() == unpack.TypePNG.Family() && p.Types[0] != unpack.TypeSVG
 }
 
 // folderEndings are banned extensions that folders have too. Not among them are those such as bat and hta, whose
@@ -101,11 +104,20 @@ func isPackage(p *filter.Part) bool {
 		tricks := readings(name, func(text string) {
 			_, ext := extension(text)
 			is = is && slices.Contains(packageExtensions, ext) && (p.Types[0] == unpack.TypeEPUB ||
-				ext != "epub" && (p.Types[0] == unpack.TypeZip || p.Types[0].Family() == unpack.TypeOOXML.Family()))
+				ext != "epub" && (p.Types[0] == unpack.TypeZip || p.Types[0] == unpack.TypeJar || p.Types[0].Family() == unpack.TypeOOXML.Family()))
 		})
 		is = is && tricks == 0
 	}
 	return is
+}
+
+// borrowsManifest reports whether p, which has the manifest of a Java archive, is named as a format of its own. Any
+// classes in it are found by their octets.
+func borrowsManifest(p *filter.Part) bool {
+	return len(p.Names) > 0 && !slices.ContainsFunc(p.Names, func(name string) bool {
+		_, ext := extension(name)
+		return ext == "" || unpack.ByExtension(ext) != ""
+	})
 }
 
 // isNumbered reports whether p is only named like a volume, as scanners and simulations number their files. The first

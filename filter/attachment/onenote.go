@@ -19,7 +19,7 @@ func (n plainNotes) has(p *filter.Part) bool { return n[p] != nil }
 // openNote begins to watch p if it is a section. It reports whether p is a picture in one, whose names are only guesses.
 func (s *scanner) openNote(p *filter.Part) (picture bool) {
 	if s.notes.has(p.Parent) {
-		if len(p.Types) == 1 && p.Types[0].Family() == unpack.TypePNG.Family() && !p.HTML {
+		if isPicture(p) {
 			return true
 		}
 		s.refuseNote(p.Parent)

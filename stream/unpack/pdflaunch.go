@@ -52,7 +52,8 @@ func (l *pdfLaunches) define(num int, targets []pdfTarget) {
 
 var (
 	// documentPath matches the path of a document, picture or film that is relative or on a drive.
-	documentPath = regexp.MustCompile(`(?i)^(/[a-z]/|[a-z]:[/\\])?[^/\\\s"][^:"&|;<>\x00-\x1f]*\.(pdf|docx?|xlsx?|pptx?|od[tsp]|dwg|dxf|jpe?g|png|gif|tiff?|mp[34]|mpe?g|avi|mov|wmv|wav)$`)
+	documentPath = regexp.MustCompile(`(?i)^(/[a-z]/|[a-z]:[/\\])?[^/\\\s"][^:"&|;<>\x00-\x1f]*\.(` +
+		`pdf|ps|txt|tex|log|csv|xml|xpt|html?|rtf|docx?|xlsx?|pptx?|od[tsp]|dwg|dxf|ste?p|jpe?g|png|gif|tiff?|mp[34]|mpe?g|avi|mov|wmv|wav)$`)
 	// commandLine matches a path that has arguments.
 	commandLine = regexp.MustCompile(`(?i)\.(exe|com|bat|cmd)\s|\s(/|\\|-[a-z])`)
 )

@@ -24,6 +24,7 @@ func Sign(content []byte, size int) []byte {
 var (
 	quiz     = zipEntry{name: "text/quiz.js", data: []byte("function turn() {}\n")}
 	bookMark = zipEntry{name: "mimetype", data: []byte("application/epub+zip")}
+	manifest = zipEntry{name: "META-INF/MANIFEST.MF", data: []byte("Manifest-Version: 1.0\n")}
 	dicom    = append(make([]byte, 128), "DICM\x02\x00\x00\x00UL\x04\x00"...)
 )
 
@@ -52,6 +53,7 @@ func tradeFiles() []OrdinaryCase {
 		{"book with a quiz", Attach("guide.epub", zipOf(bookMark, quiz)), 1},
 		{"worksheet of GeoGebra", Attach("circle.ggb", zipOf(quiz)), 1},
 		{"notes with a picture and a site's name", Attach("may.one", noteOf("GIF89a", "a\x00.\x00c\x00o\x00m\x00")), 1},
+		{"statistics with a manifest", Attach("survey.jasp", zipOf(manifest)), 1},
 		{"old drawing", Attach("plan.dwg", drawingOf()), 0},
 		{"numbered scans", Attach("knee.zip", zipOf(zipEntry{name: "IM.001", data: dicom}, zipEntry{name: "2.IMA", data: dicom})), 1},
 		{"library of circuits", Attach("board.zip", zipOf(zipEntry{name: "parts.lib", data: logLines(2)})), 1},
@@ -73,6 +75,7 @@ func tradeCases() []Case {
 		{37, "book with another script", Attach("guide.epub", zipOf(bookMark, zipEntry{name: "a.vbs", data: quiz.data})), banned},
 		{37, "notes with an attached file", Attach("may.one", noteOf("GIF89a", "\x9B\x1D\x00\x20")), banned},
 		{37, "notes with a stored script", Attach("may.one", noteOf("echo 1", "")), banned},
+		{37, "Java named as statistics", Attach("survey.jasp", zipOf(manifest, zipEntry{name: "a", data: []byte("\xCA\xFE\xBA\xBE\x00\x00\x00\x34")})), banned},
 		{37, "script in a drawing", Attach("plan.dwg", drawingOf(quiz)), banned},
 		{37, "closed zip behind a drawing", Attach("plan.dwg", append(make([]byte, 5000), zipOf(zipEntry{name: "a", data: dicom, method: 98})...)), refused("unpack.method")},
 		{37, "numbered archive", Attach("a.001", zipOf(zipEntry{name: "a", data: dicom})[:100]), refused("archive.volume")},
