@@ -6,9 +6,10 @@ import "strings"
 type sharing uint8
 
 const (
-	byAddress sharing = 1 << iota // each has an address
-	byName                        // each has a name below the domain
-	byService                     // all have the provider's own addresses
+	byAddress  sharing = 1 << iota // each has an address
+	byName                         // each has a name below the domain
+	byService                      // all have the provider's own addresses
+	byDeepName                     // each has a name below any name below the domain
 )
 
 // sharings has the sharing for each word in an entry.
@@ -17,6 +18,10 @@ var sharings = map[string]sharing{"groups": byAddress, "customers": byName, "ser
 // addShared adds the names of an entry with one of the words of sharings.
 func (b *Builder) addShared(how sharing, names []string) error {
 	for _, name := range names {
+		how := how
+		if rest, is := strings.CutPrefix(name, "*."); is && how == byName {
+			name, how = rest, byDeepName
+		}
 		domain := name
 		if local, after, is := strings.Cut(name, "@"); is && local != "" && how == byService {
 			domain = after
@@ -53,7 +58,7 @@ func (l *List) CustomerOf(host string) string {
 		if !more {
 			return ""
 		}
-		if l.kinds[above]&Hosting != 0 || l.shared[above]&byName != 0 {
+		if _, top, _ := strings.Cut(above, "."); l.kinds[above]&Hosting != 0 || l.shared[above]&byName != 0 || l.shared[top]&byDeepName != 0 {
 			return host
 		}
 		host = above

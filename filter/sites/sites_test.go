@@ -202,3 +202,11 @@ func TestSharing(t *testing.T) {
 		}
 	}
 }
+
+func TestCustomersBelowAnyLabel(t *testing.T) {
+	for host, want := range map[string]string{"a.firm-test.20280301.gappssmtp.com": "firm-test.20280301.gappssmtp.com", "20280301.gappssmtp.com": ""} {
+		if got := Default().CustomerOf(host); got != want {
+			t.Errorf("%s: %q, want %q", host, got, want)
+		}
+	}
+}
