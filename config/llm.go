@@ -13,6 +13,7 @@ type llmSection struct {
 	Key      Secret              `key:"key" doc:"The server's API key, from a file. It needs https, unless the server has a private address."`
 	CA       string              `key:"ca" file:"name" doc:"File with the CAs to trust. Unset: the system's."`
 	Send     string              `key:"send" default:"text" oneof:"text|header" doc:"text: sender, subject, hosts of links, names of files and the first 700 characters. header: only sender and subject."`
+	Read     string              `key:"read" default:"strangers" oneof:"strangers|regulars" doc:"Whose mail is sent. regulars: besides strangers', that of senders whom only time has made known, as a patient spammer can be."`
 	Deadline time.Duration       `key:"deadline" default:"20s" min:"1ms" doc:"How long a message waits for its answer, after all other checks; at most 2m. Then it goes on without."`
 	PerDay   int                 `key:"per_day" default:"5000" min:"1" doc:"Requests of one pod on one day in UTC. A restart begins the count anew."`
 	AtOnce   int                 `key:"at_once" default:"4" min:"1" doc:"Requests of one pod at the same time; at most 1000. Further messages wait for half of deadline."`

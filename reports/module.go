@@ -12,6 +12,7 @@ import (
 	"sluice/internal/filter/origin"
 	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
+	"sluice/internal/filter/visible"
 	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -54,6 +55,9 @@ func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel)
 	s := &scanner{module: m, envelope: e, channel: ch, identified: !m.Authenticates && !sender.IsPlaced(ch)}
 	m.open.Store(e, s)
 	reported.Matched.Subscribe(ch, func(all []fingerprint.Match) { s.matches = all })
+	if m.Desk.config.Records != nil && visible.IsWantedEarly(ch) {
+		reported.Welcomes.Publish(ch, s.isWelcome)
+	}
 	if sender.IsPlaced(ch) {
 		sender.Placed.Subscribe(ch, func(p sender.Placing) {
 			s.placed, s.identified = p.Sender, true

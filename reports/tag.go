@@ -39,6 +39,14 @@ func (s *scanner) applyReports(from sender.Sender) {
 	}
 }
 
+func (s *scanner) isWelcome(from sender.Sender, recipient int) bool {
+	d, text := s.module.Desk, fingerprint.ID(0)
+	if s.sketch != nil { // a large message is asked about before its end
+		text = d.catalogue.ReportedFrom(s.sketch, from.Proven()).ID()
+	}
+	return d.records.IsWelcome(text, from, addressOf(s.envelope.Recipients[recipient].To))
+}
+
 // countHits counts a message for the reports on which its findings rest.
 func (s *scanner) countHits(o *filter.Outcome) {
 	x, to := s.module.Desk.config.Records, s.envelope.Recipients

@@ -6,6 +6,7 @@ import (
 	"sluice/filter"
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/llm"
+	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 	"sluice/stream/conn"
@@ -32,14 +33,18 @@ func (tx *transaction) consult(stage policy.Stage) {
 	from := sender.PlacingOfRun(tx.run)
 	if stage == policy.AtWindow {
 		c.early, c.presumed = true, from
-	} else if c.early && (c.answer.Word.IsAdverse() || from.Name == c.presumed.Name && from.Standing == c.presumed.Standing) {
+	} else if c.early && (c.answer.Word.IsAdverse() || from.Name == c.presumed.Name && from.KnownBy == c.presumed.KnownBy) {
 		return
 	}
-	if !read.IsFromStranger(tx.setup.Policy, from, tx.run.Identities()) || correspondents.IsExpected(tx.run) || !tx.needsAnswer(stage) {
+	if !read.IsWorthAsking(from, tx.run.Identities()) || !tx.needsAnswer(stage) || !tx.mayLeave(read, from.Sender) {
 		return
 	}
-	// A pod that lacks people's changes may not know who has turned the model off, and one without Redis who is known.
-	if tx.setup.Policy.Incomplete() || from.Name != "" && tx.hasMissedLookUp() || m.detour.large && tx.mayPartRecipients(stage) {
+	if tx.findWelcomes(from.Sender) {
+		if tx.decideEach(stage); !tx.needsAnswer(stage) {
+			return
+		}
+	}
+	if m.detour.large && tx.mayPartRecipients(stage) {
 		return
 	}
 	if tx.lookUpReleases(stage) { // an answer may be all that the message was held for
@@ -57,7 +62,31 @@ func (tx *transaction) consult(stage policy.Stage) {
 	tx.decideEach(stage)
 }
 
-// needsAnswer reports whether an answer matters for a recipient, and no other one forbids the question.
+// mayLeave reports whether an excerpt of the message may leave the host.
+func (tx *transaction) mayLeave(read *llm.Message, from sender.Sender) bool {
+	a := llm.Arrival{Policy: tx.setup.Policy, From: from, Identities: tx.run.Identities(), Written: correspondents.FindWritten(tx.run, from)}
+	for i := range tx.to {
+		a.To = append(a.To, mailbox(tx.asked[tx.to[i].asked].To))
+	}
+	// Without Redis, known senders and correspondents look like strangers.
+	return read.CheckPrivacy(a) == nil && (!tx.hasMissedLookUp() || from.Name == "" && !correspondents.IsLookedUp(tx.run))
+}
+
+// findWelcomes notes which recipients have called such mail not spam, and reports whether that has changed for any.
+func (tx *transaction) findWelcomes(from sender.Sender) (changed bool) {
+	welcomes, ok := reported.Welcomes.LastOfRun(tx.run)
+	for i := range tx.to {
+		if r := &tx.to[i]; ok && r.welcomes != welcomes(from, i) {
+			r.welcomes, changed = !r.welcomes, true
+		}
+	}
+	return changed
+}
+
+// heeds reports whether a model's word counts for the recipient. Her own comes first.
+func (r *recipient) heeds(w llm.Word) bool { return !r.welcomes || !w.IsAdverse() }
+
+// needsAnswer reports whether an answer matters for a recipient at this attempt.
 func (tx *transaction) needsAnswer(stage policy.Stage) (matters bool) {
 	for i := range tx.to {
 		r, j := &tx.to[i], &tx.message.judgements[i]
@@ -65,11 +94,11 @@ func (tx *transaction) needsAnswer(stage policy.Stage) (matters bool) {
 			continue
 		}
 		c := tx.caseOfMessage(stage, r)
-		if r.report || isGreylisted(j.d) || llm.IsOff(tx.setup.Policy, &c) {
+		if r.report || isGreylisted(j.d) {
 			return false
 		}
 		stands := r.putOff && j.d.Refuses() // its rejection at RCPT, which nothing in the message lifts
-		matters = matters || !stands && llm.Matters(tx.setup.Policy, c)
+		matters = matters || !stands && llm.Matters(tx.setup.Policy, c, r.heeds)
 	}
 	return matters
 }
@@ -152,9 +181,9 @@ type unaided struct {
 }
 
 // addAnswer decides again about c, which has led to j.d, with the model's answer.
-func (tx *transaction) addAnswer(c *policy.Case, j *judgement) {
-	without, forecast := j.d, c.Forecast.Action
-	j.d = llm.Decide(c, without, tx.message.consultation.answer.Word, tx.decideCase)
-	j.unaided = unaided{without.Rule, without.Score, without.Threshold}
-	j.swayed = j.d.Action != without.Action || j.d.Route != without.Route || c.Forecast.Action != forecast
+func (tx *transaction) addAnswer(c *policy.Case, r *recipient, j *judgement) {
+	j.unaided, j.swayed = unaided{j.d.Rule, j.d.Score, j.d.Threshold}, false
+	if word := tx.message.consultation.answer.Word; r.heeds(word) {
+		j.d, j.swayed = llm.Decide(c, j.d, word, tx.decideCase)
+	}
 }

@@ -130,7 +130,7 @@ func (tx *transaction) decideEach(stage policy.Stage) {
 		}
 		c := tx.caseOfMessage(stage, r)
 		j.d = tx.decideCase(&c)
-		tx.addAnswer(&c, j)
+		tx.addAnswer(&c, r, j)
 		j.added, j.weight, j.forecast, j.first = c.Added, c.Weight, c.Forecast, i
 		tx.settlePutOff(r, j)
 	}
@@ -153,7 +153,7 @@ func (tx *transaction) caseOfMessage(stage policy.Stage, r *recipient) policy.Ca
 // sameCase reports whether policy must decide the same for a and b. perDomain is set if there are
 // findings about the recipients of one domain only.
 func sameCase(a, b *recipient, perDomain bool) bool {
-	return a.scope == b.scope && a.personal == b.personal && a.released == b.released && a.report == b.report &&
+	return a.scope == b.scope && a.personal == b.personal && a.released == b.released && a.report == b.report && a.welcomes == b.welcomes &&
 		len(a.found) == 0 && len(b.found) == 0 && !a.putOff && !b.putOff && (!perDomain || a.To.Domain() == b.To.Domain())
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,8 +16,9 @@ import (
 	"sluice/config"
 	"sluice/internal/filter/llm"
 	"sluice/internal/parse/mailfile"
+	"sluice/internal/store/storemark"
 	"sluice/internal/ui/lesson"
-	"sluice/store"
+	"sluice/policy"
 )
 
 type llmCommands struct {
@@ -110,12 +112,11 @@ func (c *llmTestCommand) namesOtherServer(a *app, conf *assemble.Loaded) bool {
 // readCases returns a sample of the folders, or else the built-in examples.
 func (c *llmTestCommand) readCases(a *app, conf *assemble.Loaded) ([]llmtrial.Case, error) {
 	sources, inForce := (&learnCommand{Folders: c.Folders, Ham: c.Ham, Spam: c.Spam}).listSources(), conf.Policy
-	if len(sources) > 0 && len(conf.Stores) > 0 && conf.LLMSettings != nil {
-		r, err := rehearseInStores(a, conf)
-		if err != nil {
+	if len(sources) > 0 && conf.LLMSettings != nil {
+		var err error
+		if inForce, err = readPolicyInForce(a, conf); err != nil {
 			return nil, fmt.Errorf("nothing was sent, as it is not known which tenants have turned the model off: %w", err)
 		}
-		inForce = r.Names.Policy
 	}
 	r, err := llmtrial.NewReader(a.ctx, conf, inForce)
 	if err != nil {
@@ -136,8 +137,8 @@ func (c *llmTestCommand) readCases(a *app, conf *assemble.Loaded) ([]llmtrial.Ca
 		return nil, err
 	}
 	printParagraphs(a.stderr, "sluice: ", (&lesson.Result{Sorting: sorter.Sorting()}).DescribeProblems())
-	if sample.Off > 0 {
-		fmt.Fprintln(a.stderr, "Some recipients have turned the model off. Their mail is left out, and so is mail that names no recipient of yours.")
+	for _, why := range slices.Sorted(maps.Keys(sample.Private)) {
+		fmt.Fprintf(a.stderr, "Some mail is left out, such as %s: %s.\n", scan.OnScreen(sample.Private[why]), why)
 	}
 	cases := sample.Cases()
 	if len(cases) == 0 {
@@ -147,17 +148,20 @@ func (c *llmTestCommand) readCases(a *app, conf *assemble.Loaded) ([]llmtrial.Ca
 	return cases, nil
 }
 
-// rehearseInStores lays what people have changed over a configuration.
-func rehearseInStores(a *app, conf *assemble.Loaded) (*site.Rehearsal, error) {
-	var stores []store.Store
-	for i := range conf.Stores {
-		s, err := assemble.OpenStore(&conf.Stores[i])
-		if err != nil {
-			return nil, err
-		}
-		stores = append(stores, s)
+// readPolicyInForce lays what people have changed over a configuration. It fails if some of that may be missing.
+func readPolicyInForce(a *app, conf *assemble.Loaded) (*policy.Snapshot, error) {
+	stores, marks, err := openStores(conf, storemark.NewClock(nil))
+	if len(stores) == 0 {
+		return conf.Policy, err
 	}
-	return site.Rehearse(a.ctx, conf, stores)
+	r, err := site.Rehearse(a.ctx, conf, stores)
+	switch {
+	case err != nil:
+		return nil, err
+	case !slices.ContainsFunc(marks.Stores(), func(s *storemark.Store) bool { return s.State() == storemark.State{} }):
+		return nil, errors.New(`the stores are empty, or were emptied or restored; start Sluice, and see "sluice status"`)
+	}
+	return r.Names.Policy, nil
 }
 
 type llmShowCommand struct {
@@ -173,7 +177,12 @@ func (c *llmShowCommand) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	r, err := llmtrial.NewReader(a.ctx, conf, conf.Policy)
+	inForce, err := readPolicyInForce(a, conf)
+	if err != nil { // nothing is sent, so the request is still worth seeing
+		inForce = conf.Policy
+		fmt.Fprintf(a.stderr, "sluice: it is not known which tenants have turned the model off: %v\n", err)
+	}
+	r, err := llmtrial.NewReader(a.ctx, conf, inForce)
 	if err != nil {
 		return err
 	}

@@ -201,3 +201,29 @@ func TestLLMTestSendsAKeyOnlyToItsServer(t *testing.T) {
 	t.Setenv("SLUICE_LLM__KEY", "canary-other")
 	want(other.URL, true)
 }
+
+func TestStoredMailIsAsPrivateAsLiveMail(t *testing.T) {
+	t.Parallel()
+	model, letter := llmtest.Start(t, llmtest.Say("good")), storedLetter(1, "ann@y.test", "Minutes")
+	text := baseConfig + fmt.Sprintf("llm: {url: %q, model: m}\n", model.URL)
+	folder := files(t, map[string]string{
+		"off":   text + "aliases: {doc@y.test: ann@y.test}\nmailboxes: {doc@y.test: {rules: {llm.spam: {off: true}, llm.fraud: {off: true}}}}\n",
+		"empty": text + fmt.Sprintf("console: {secret: 0123456789abcdef0123456789abcdef}\nstores: [{name: disk, url: \"file://%s\"}]\n", t.TempDir()),
+	})
+	for _, c := range []struct{ config, old, next, want string }{
+		{"off", "\nTo: <ann", "\nTo: <doc", "are off"},
+		{"off", "\nTo: <ann@y.test>", "", "are off"},
+		{"off", "bo1@firm.test", "bea@y.test", "your own domains"},
+		{"off", "Subject:", "In-Reply-To: <1@y.test>\nSubject:", "your own mail"},
+		{"off", "From: Bo <bo1", "Return-Path: <>\nFrom: <mailer-daemon", "your own mail"},
+		{"empty", "", "", "the stores are empty"},
+	} {
+		file := filepath.Join(files(t, map[string]string{"1.eml": strings.Replace(letter, c.old, c.next, 1)}), "1.eml")
+		for _, verb := range []string{"show", "test"} {
+			_, _, stderr := command(t, "", "llm", verb, file, "--config", filepath.Join(folder, c.config))
+			if !strings.Contains(stderr, c.want) || len(model.Excerpts()) > 0 {
+				t.Errorf("llm %s, %q: %d requests, %s", verb, c, len(model.Excerpts()), stderr)
+			}
+		}
+	}
+}

@@ -236,8 +236,17 @@ func (c *vaultExportCommand) openVault(conf *assemble.Loaded) (*vault.Vault, []s
 		settings.OwnerKeys = []string{string(text)}
 	}
 	clock := storemark.NewClock(nil)
+	stores, _, err := openStores(conf, clock)
+	if err != nil {
+		return nil, nil, err
+	}
+	v, err := vault.New(vault.Options{Stores: store.NewSet(stores...), Settings: settings, Now: clock.Earliest})
+	return v, stores, err
+}
+
+// openStores opens the stores for a command, which reads their marks and writes none.
+func openStores(conf *assemble.Loaded, clock *storemark.Clock) (stores []store.Store, _ *storemark.Set, _ error) {
 	marks := storemark.NewSet(storemark.Config{Clock: clock, Log: slog.New(slog.DiscardHandler), ReadOnly: true})
-	var stores []store.Store
 	for i := range conf.Stores {
 		s, err := assemble.OpenStore(&conf.Stores[i])
 		if err != nil {
@@ -245,8 +254,7 @@ func (c *vaultExportCommand) openVault(conf *assemble.Loaded) (*vault.Vault, []s
 		}
 		stores = append(stores, marks.Add(s, s))
 	}
-	v, err := vault.New(vault.Options{Stores: store.NewSet(stores...), Settings: settings, Now: clock.Earliest})
-	return v, stores, err
+	return stores, marks, nil
 }
 
 // narrow limits an export to the mail of those who have the addresses now, under all names that their tenant has had.

@@ -33,11 +33,12 @@ type Book struct {
 	Keys [][32]byte
 }
 
-// The facts in the Memory. Each is about a mailbox and a sender's Name.
+// The facts in the Memory. All but the last are about a mailbox and a sender's Name.
 const (
 	wroteToName    = "name"    // so that a stranger costs one look-up
 	wroteToAddress = "address" // with the address
 	sentID         = "id"      // with a Message-ID
+	ownID          = "own"     // a Message-ID alone: anybody may answer it, and to any of our addresses
 )
 
 // subjectOf returns the subject of a fact. Pods of different versions share it: it must never change.
@@ -75,7 +76,10 @@ func (b *Book) hasEach(fact string, n int, mailbox func(i int) string, name, mor
 
 // mailboxOf returns the mailbox behind one of our own addresses, which may be an alias or have a +detail.
 func (b *Book) mailboxOf(local, domain string) string {
-	m := b.Policy().Person(policy.Mailbox{Local: mailaddr.Lower(local), Domain: domain})
+	return nameMailbox(b.Policy().Person(policy.Mailbox{Local: mailaddr.Lower(local), Domain: domain}))
+}
+
+func nameMailbox(m policy.Mailbox) string {
 	return mailaddr.Lower(m.Local) + "@" + dkim.Domain(m.Domain)
 }
 

@@ -45,8 +45,8 @@ func (m incoming) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel
 		a.report = new(report)
 	}
 	sender.Placed.Subscribe(ch, a.findCorrespondent)
-	if visible.IsWantedEarly(ch) { // only a language model asks so soon
-		sender.PlacedEarly.Subscribe(ch, a.presumeCorrespondent)
+	if visible.IsWantedEarly(ch) { // only a language model asks
+		arrived.Publish(ch, a)
 	}
 	return a
 }
@@ -113,21 +113,55 @@ const lookUpTime = 500 * time.Millisecond
 // expected has an event for each recipient who gets replies.known or replies.answer.
 var expected = filter.NewKeptTopic[wire.Path]()
 
-// presumed has an event if a message that outgrows its window is expected, provided that its signatures are good.
-var presumed = filter.NewKeptTopic[struct{}]()
+var arrived = filter.NewKeptTopic[*arrival]()
 
-// IsExpected reports whether a recipient has written to the sender of a message, or to its presumed sender before the end of data.
-func IsExpected(r *filter.Run) bool {
-	_, isExpected := expected.LastOfRun(r)
-	_, isPlaced := sender.Placed.LastOfRun(r)
-	_, isPresumed := presumed.LastOfRun(r)
-	return isExpected || isPresumed && !isPlaced
+// Written says whether we have written to the author of a message, or have written what it answers.
+type Written uint8
+
+const (
+	Unknown Written = iota // the recipients' own mail does not pass this installation
+	No
+	Yes // or the Memory was too slow to rule it out
+)
+
+// FindWritten looks a message up for the sake of privacy. So unlike the Rules, it needs no proof of From, and heeds no report.
+func FindWritten(r *filter.Run, from sender.Sender) Written {
+	a, ok := arrived.LastOfRun(r)
+	if !ok {
+		return Unknown
+	}
+	b, start, found := a.book, time.Now(), No
+	p, name, ids := b.Policy(), sender.NameOf(from.Author, b.Sites), append([]string{a.parent}, a.thread...)
+	hasID := func(fact, mailbox, name string) bool {
+		return slices.ContainsFunc(ids, func(id string) bool { return id != "" && b.has(fact, mailbox, name, id) })
+	}
+	if hasID(ownID, "", "") {
+		return Yes
+	}
+	var mailboxes []string
+	for _, to := range a.envelope.Recipients {
+		if to.Scope == nil || !p.Sends(to.Scope.Tenant) {
+			found = Unknown
+		}
+		person := p.Person(policy.Mailbox{Local: to.To.Local(), Domain: to.To.Domain()})
+		for _, m := range append(p.AliasesThrough(person), person) { // she may have written under an earlier name
+			mailboxes = append(mailboxes, nameMailbox(m))
+		}
+	}
+	wrote := b.hasEach(wroteToName, len(mailboxes), func(i int) string { return mailboxes[i] }, name, "")
+	for i, mailbox := range mailboxes {
+		if wrote(i) && (time.Since(start) > lookUpTime || hasID(sentID, mailbox, name) || // 0.6.0 notes no ownID
+			!from.Forged && b.has(wroteToAddress, mailbox, name, withoutDetail(from.Author))) {
+			return Yes
+		}
+	}
+	return found
 }
 
-func (a *arrival) presumeCorrespondent(from sender.Placing) {
-	if from.Standing != sender.Reported {
-		a.eachCorrespondent(from, func(int, bool, bool) { presumed.Publish(a.channel, struct{}{}) })
-	}
+// IsLookedUp reports whether FindWritten asks the Memory about a message.
+func IsLookedUp(r *filter.Run) bool {
+	_, ok := arrived.LastOfRun(r)
+	return ok
 }
 
 // findCorrespondent publishes the findings for recipients who have written to the message's sender.

@@ -96,7 +96,13 @@ func (m outgoing) ObserveOutcome(s *filter.Session, e *filter.Envelope, o filter
 	at := strings.LastIndexByte(author, '@')
 	// With a foreign or unproven From the message is only forwarded, and its author knows the Message-ID.
 	forwarded := slices.ContainsFunc(o.Findings, func(f policy.Finding) bool { return f.Rule == policy.RuleOutgoingAuthor })
-	if !ok || at < 0 || forwarded || !s.Provenance.Holds(author[at+1:]) || o.Shadow != policy.Deliver {
+	if !ok || at < 0 || forwarded || !s.Provenance.Holds(author[at+1:]) {
+		return
+	}
+	if id != "" && slices.ContainsFunc(o.Recipients, func(to filter.RecipientOutcome) bool { return to.Verdict == "delivered" }) {
+		m.add(ownID, "", "", id)
+	}
+	if o.Shadow != policy.Deliver {
 		return
 	}
 	// Answers go to From, which need not be the reverse-path.

@@ -160,6 +160,9 @@ type Restored struct {
 	Message    []byte
 	From       sender.Sender
 	Recipients []string // that its header names, in lower case
+	Addressed  []string // those of To and Cc
+	IsNull     bool     // its reverse-path was the null one
+	Internal   bool     // it has passed only the site's own servers, and none has authenticated it
 }
 
 // mostRestored is the number of recipients that a Restored has at most: 1,000.
@@ -168,16 +171,25 @@ const mostRestored = 1000
 // Restore returns a stored message without what its receiver has added. hostname and mark are this installation's.
 func Restore(message []byte, hostname, mark string, shared *sites.List) Restored {
 	m := readStored(message, hostname)
-	r := Restored{Message: m.appendUnmarked(nil, mark), From: m.identify(shared)}
-	for _, list := range slices.Concat(m.values("Delivered-To"), m.values("X-Original-To"), m.values("Envelope-To"), m.values("To"), m.values("Cc")) {
-		for len(list) > 0 && len(r.Recipients) < mostRestored {
-			var box mime.Mailbox
-			if box, list = mime.NextMailbox(list); len(box.Local) > 0 && len(box.Domain) > 0 {
-				r.Recipients = append(r.Recipients, strings.ToLower(string(box.Local)+"@"+string(box.Domain)))
+	return Restored{
+		Message: m.appendUnmarked(nil, mark), From: m.identify(shared), IsNull: m.first("Return-Path") == "<>",
+		Recipients: m.listAddresses("Delivered-To", "X-Original-To", "Envelope-To", "To", "Cc"), Addressed: m.listAddresses("To", "Cc"),
+		Internal: m.arrival.Entry >= 0 && !m.arrival.Outside && len(m.arrival.Identities) == 0,
+	}
+}
+
+func (m *storedMail) listAddresses(fields ...string) (all []string) {
+	for _, name := range fields {
+		for _, list := range m.values(name) {
+			for len(list) > 0 && len(all) < mostRestored {
+				var box mime.Mailbox
+				if box, list = mime.NextMailbox(list); len(box.Local) > 0 && len(box.Domain) > 0 {
+					all = append(all, strings.ToLower(string(box.Local)+"@"+string(box.Domain)))
+				}
 			}
 		}
 	}
-	return r
+	return all
 }
 
 // filterWords are in the names of fields that filters write.

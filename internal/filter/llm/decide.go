@@ -3,77 +3,42 @@ package llm
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
 
-// IsOff reports whether the recipients of c have turned the model off. Then nothing of their mail is sent.
-func IsOff(p *policy.Snapshot, c *policy.Case) bool {
-	spam, fraud := Spam.Finding(), Fraud.Finding()
-	return p.Effect(c, &spam).Off && p.Effect(c, &fraud).Off
-}
-
-// IsOffAnywhere reports whether any level of p turns off a rule that IsOff asks about.
-func IsOffAnywhere(p *policy.Snapshot) bool {
-	for owner := range p.Owners() {
-		if own, _ := p.Own(owner); own != nil && slices.ContainsFunc(catalog.AdverseAnswers, func(rule string) bool {
-			return own.Rules[rule].Off != nil && *own.Rules[rule].Off
-		}) {
-			return true
-		}
-	}
-	return false
-}
-
-// Decide returns policy's decision about c with a model's word, which counts for nobody whom the score spares: allowed
-// senders, postmasters, and recipients who have released the message. Policy must have decided about c before.
-// The word's finding is then among c.Added.
-func Decide(c *policy.Case, without policy.Disposition, w Word, decide func(*policy.Case) policy.Disposition) policy.Disposition {
+// Decide returns policy's decision about c with a model's word, and whether the word has changed it, or would without
+// shadow mode. The word counts for nobody whom the score spares: allowed senders, postmasters, and recipients who have
+// released the message. Policy must have decided about c before. The word's finding is then among c.Added.
+func Decide(c *policy.Case, without policy.Disposition, w Word, decide func(*policy.Case) policy.Disposition) (_ policy.Disposition, swayed bool) {
 	if w == "" || c.Weight.Exempt {
-		return without
+		return without, false
 	}
-	f := w.Finding()
+	f, forecast := w.Finding(), c.Forecast.Action
 	c.Findings = append(slices.Clip(c.Findings), f)
 	d := decide(c)
 	c.Added = append(c.Added, f)
-	return d
+	return d, d.Action != without.Action || d.Route != without.Route || c.Forecast.Action != forecast
 }
 
-// Matters reports whether any answer changes what becomes of a message, or would without shadow mode.
-func Matters(p *policy.Snapshot, c policy.Case) bool {
+// Matters reports whether any answer that the recipient heeds sways the decision about c.
+func Matters(p *policy.Snapshot, c policy.Case, heeds func(Word) bool) bool {
 	without := p.Decide(&c)
 	return slices.ContainsFunc(Words, func(w Word) bool {
-		with := c
-		d := Decide(&with, without, w, p.Decide)
-		return d.Action != without.Action || d.Route != without.Route || with.Forecast.Action != c.Forecast.Action
+		_, swayed := Decide(new(c), without, w, p.Decide)
+		return swayed && heeds(w)
 	})
 }
 
-// IsFromStranger reports whether the message's sender is neither known nor the site itself. If the DNS has failed for the
-// domain in From, as identities show, the message is taken at its word.
-func (x *Message) IsFromStranger(p *policy.Snapshot, from sender.Placing, identities []filter.Identity) bool {
-	domain := from.Author[strings.LastIndexByte(from.Author, '@')+1:]
-	if from.Name == "" && domain != "" && slices.ContainsFunc(identities, func(i filter.Identity) bool {
-		return i.Result == "temperror" && filter.RegisteredDomain(i.Domain) == filter.RegisteredDomain(domain)
-	}) {
-		from.Name = sender.NameOf(from.Author, x.module.Sites)
-		from.Standing = x.module.Known.Standing(x.envelope.Recipients[0].Tenant(), from.Name)
+// IsWorthAsking reports whether the recipients know too little of the sender to do without the model. CheckPrivacy says
+// whether it may be asked. If the DNS has failed for the domain in From, the message is taken at its word.
+func (x *Message) IsWorthAsking(from sender.Placing, identities []filter.Identity) bool {
+	if from.Name == "" && hasDNSFailed(from.Sender, identities) {
+		from.KnownBy = x.module.Known.By(x.envelope.Recipients[0].Tenant(), sender.NameOf(from.Author, x.module.Sites))
 	}
-	switch {
-	case from.Standing == sender.Familiar, from.Doubted, !from.Outside && filter.Within(x.module.Exempt, from.Client):
-		return false
-	case from.Name == "":
-		return true
-	}
-	_, holdsName := p.HolderOf(from.Name)
-	_, holdsAuthor := p.HolderOf(domain)
-	return !holdsName && !holdsAuthor && !slices.ContainsFunc(x.envelope.Recipients, func(r filter.Recipient) bool {
-		return strings.EqualFold(r.To.Domain(), from.Name) // its route may be "*"
-	})
+	return from.KnownBy == sender.ByNothing || from.KnownBy == sender.ByTime && x.module.ReadsRegulars
 }
 
 // Ask returns the model's answer about the message. It sets q.Excerpt and q.Sender.

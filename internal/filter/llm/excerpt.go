@@ -37,6 +37,10 @@ type Module struct {
 	Sites  *sites.List   // has the shared providers; nil: sites.Default
 	// Skips reports whether a message is never sent. It may be nil.
 	Skips func(*filter.Session, *filter.Envelope) bool
+	// Outdated reports whether the settings in force may lack somebody's off switch. It may be nil.
+	Outdated func() bool
+	// ReadsRegulars is set if senders whom only time has made known are asked about.
+	ReadsRegulars bool
 }
 
 var (
@@ -80,12 +84,10 @@ func (m *Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel)
 	}
 	x := messages.Get().(*Message)
 	x.module, x.envelope = m, e
-	// A bounce quotes our own mail. Stored messages have no envelope.
-	if x.readsBody = !m.Model.settings.HeaderOnly && (!e.From.IsNull() || len(e.Recipients) == 0); x.readsBody {
-		x.body = visible.Body{Plain: &x.plain, Page: &x.page, Strict: true}
-		x.body.Follow(ch)
-		visible.Links.Subscribe(ch, x.addLink)
-	}
+	x.isNull = e.From.IsNull() && len(e.Recipients) > 0 // stored messages have no envelope
+	x.body = visible.Body{Plain: &x.plain, Page: &x.page, Strict: true}
+	x.body.Follow(ch) // also if only the header is sent: the text shows whether the subject is ours
+	visible.Links.Subscribe(ch, x.addLink)
 	visible.WantEarly(ch)
 	opened.Publish(ch, x)
 	return x
@@ -97,7 +99,10 @@ type Message struct {
 	envelope *filter.Envelope
 
 	from, replyTo, subjects [][]byte
-	listed, readsBody       bool
+	header                  sender.Header
+	listed, isNull          bool
+	hasParent, hasThread    bool // by In-Reply-To, and by References
+	isNotice                bool // a delivery report, a read receipt or an absence notice
 	hosts, files            []string
 	body                    visible.Body
 	plain, page             text
@@ -112,8 +117,19 @@ func (x *Message) Field(p *filter.Part, f mime.Field) {
 			*values = append(*values, bytes.Clone(f.Value[:min(len(f.Value), fieldSize)]))
 		}
 	}
-	switch {
-	case p.Parent != nil:
+	begins := func(word string) bool { return bytes.HasPrefix(bytes.ToLower(bytes.TrimSpace(f.Value)), []byte(word)) }
+	if p.Parent != nil {
+		return
+	}
+	switch x.header.Take(f, nil); {
+	case is("In-Reply-To"):
+		x.hasParent = x.hasParent || len(bytes.TrimSpace(f.Value)) > 0
+	case is("References"):
+		x.hasThread = true
+	case is("Auto-Submitted") && begins("auto-replied"), is("Content-Type") && begins("multipart/report"):
+		x.isNotice = true
+	case is("Return-Path") && len(x.envelope.Recipients) == 0:
+		x.isNull = x.isNull || begins("<>")
 	case is("From"):
 		keep(&x.from)
 	case is("Reply-To"):
@@ -127,7 +143,7 @@ func (x *Message) Field(p *filter.Part, f mime.Field) {
 
 // OpenPart notes the names of the message's own attachments, but not those of the pictures in its page.
 func (x *Message) OpenPart(p *filter.Part) {
-	if len(p.Names) == 0 || len(x.files) == mostFiles || p.MIME == nil || p.Made || !x.readsBody {
+	if len(p.Names) == 0 || len(x.files) == mostFiles || p.MIME == nil || p.Made {
 		return
 	}
 	if (p.MIME.Attached || !strings.HasPrefix(p.MIME.Type, "image/")) && (p.Parent == nil || visible.IsInBody(p.Parent)) {
@@ -190,24 +206,32 @@ func (x *Message) Excerpt(authenticated bool, recipients ...string) string {
 		subject = append(mime.AppendWords(subject, value), ' ')
 	}
 	e.Subject = m.hide(clean(subject), subjectLength)
-	shown := string(x.page.collected)
-	if x.body.ShowsPlain(shown != "") {
-		shown = string(x.plain.collected) + " " + shown
+	// One sign of a bounce is enough to keep back what it may quote.
+	if !x.module.Model.settings.HeaderOnly && !x.isNull && !x.header.IsBounce(sender.ReadFrom(x.from), true) {
+		e.Text = m.hide(x.readShown(), textLength)
+		for _, host := range x.hosts {
+			e.Hosts = append(e.Hosts, hideNumber(defuse(keepEnd(host, nameLength))))
+		}
+		for _, name := range x.files {
+			e.Files = append(e.Files, m.hideInName(name))
+		}
 	}
-	if e.Text = m.hide(shown, textLength); e.Subject+e.Text == "" {
+	if e.Subject+e.Text == "" {
 		return ""
-	}
-	for _, host := range x.hosts {
-		e.Hosts = append(e.Hosts, defuse(keepEnd(host, nameLength)))
-	}
-	for _, name := range x.files {
-		e.Files = append(e.Files, m.hideInName(name))
 	}
 	var out strings.Builder
 	w := json.NewEncoder(&out)
 	w.SetEscapeHTML(false) // "&" costs one token, and its escape five
 	_ = w.Encode(e)        // a Builder does not fail
 	return strings.TrimSpace(out.String())
+}
+
+// readShown returns the beginning of the text that a reader sees.
+func (x *Message) readShown() string {
+	if x.body.ShowsPlain(len(x.page.collected) > 0) {
+		return string(x.plain.collected) + " " + string(x.page.collected)
+	}
+	return string(x.page.collected)
 }
 
 // hideInName masks a file's name. Its extension stays, although the rest may look like a token.
@@ -243,5 +267,5 @@ func (m mask) hideInAddress(local, domain string) string {
 	if at := strings.LastIndexByte(address, '@'); at > longestWord {
 		address = strings.ToValidUTF8(address[:longestWord/2], "") + markToken + address[at:]
 	}
-	return keepEnd(address, nameLength)
+	return keepEnd(hideNumber(address), nameLength)
 }

@@ -22,6 +22,7 @@ type reading struct {
 	bounce     bool
 	early      bool  // the message outgrows its window where it ends
 	sizes      []int // of its first pieces
+	inspect    func(*Message)
 }
 
 func (r reading) read(t testing.TB, message string) (e excerpt, text string) {
@@ -49,6 +50,9 @@ func (r reading) read(t testing.TB, message string) (e excerpt, text string) {
 		run.Preview(t.Context())
 	} else {
 		run.Finish(t.Context())
+	}
+	if r.inspect != nil {
+		r.inspect(OfRun(run))
 	}
 	if text = OfRun(run).Excerpt(true); text != "" && json.Unmarshal([]byte(text), &e) != nil {
 		t.Fatalf("no JSON: %s", text)
@@ -108,7 +112,7 @@ canary
 
 func TestExcerpt(t *testing.T) {
 	want := excerpt{
-		From: "Jürgen ‹j2@shop.test›", Authenticated: true, ReplyTo: "‹bounce-[recipient]@shop.test›, ‹reply+0123456789…@tickets.test›",
+		From: "Jürgen ‹j2@shop.test›", Authenticated: true, ReplyTo: "‹bounce-[recipient]@shop.test›, ‹reply+##########…@tickets.test›",
 		Unsubscribe: true, Subject: "Order #### for [recipient]",
 		Hosts: []string{"shop.test"}, Files: []string{"bill #### [name]@y.test.txt", "in line.txt"}, Text: "Grüße, 世界! Open",
 	}

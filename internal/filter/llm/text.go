@@ -186,6 +186,20 @@ func (m mask) hideInWord(word string) string {
 	return word
 }
 
+// mostDigits is how many digits an address or a host may keep: 3. They show a lookalike such as paypa1 or 0ffice, and
+// are too few for a code or a telephone number.
+const mostDigits = 3
+
+var digitPattern = regexp.MustCompile(`\p{Nd}`)
+
+// hideNumber masks the digits of an address or a host that has more than mostDigits.
+func hideNumber(name string) string {
+	if len(digitPattern.FindAllStringIndex(name, mostDigits+1)) <= mostDigits {
+		return name
+	}
+	return digitPattern.ReplaceAllLiteralString(name, string(markDigit))
+}
+
 // keepEnd returns the last length characters of s, as names of files and hosts say most at their end.
 func keepEnd(s string, length int) string {
 	if r := []rune(s); len(r) > length {

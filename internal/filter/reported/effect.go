@@ -1,6 +1,7 @@
 package reported
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"sluice/fingerprint"
 	"sluice/internal/cluster/decay"
 	"sluice/internal/filter/catalog"
+	"sluice/internal/filter/sender"
 )
 
 // Rules whose findings have the ID of a report as their detail.
@@ -24,6 +26,19 @@ const JunkForField = "X-Sluice-Junk-For"
 
 // Matched has an event with the campaigns that a message resembles, if there are any.
 var Matched = filter.NewTopic[[]fingerprint.Match]()
+
+// Welcomes has an event if a language model reads along. Its function is Index.IsWelcome for the message so far.
+var Welcomes = filter.NewKeptTopic[func(from sender.Sender, recipient int) bool]()
+
+// IsWelcome reports whether a recipient has said "not spam" of mail with a message's author, or with its text, which is 0
+// if unknown. Her word about a proven sender covers nobody else: phishing copies both his From and his text.
+func (x *Index) IsWelcome(text fingerprint.ID, from sender.Sender, recipient string) bool {
+	author, account := Hide(cmp.Or(from.Writer(), from.Author)), Hide(from.Account())
+	return slices.ContainsFunc(x.listOwn(x.Names.Mailbox(recipient), key{kind: ofHam}), func(r *Record) bool {
+		isLike := text != 0 && r.Text == text || author != "" && Hide(r.Author) == author && from.Role != sender.Crowd
+		return isLike && (r.Relayed || r.Claimed || Hide(r.Sender) == account)
+	})
+}
 
 // A Message is what decides whether reports apply to incoming mail.
 type Message struct {

@@ -60,6 +60,31 @@ const (
 	Reported                 // the last word about him was a report of spam
 )
 
+// A Ground is what has made a sender known to one tenant. Unlike a Standing, it owes nothing to mail for other tenants
+// or from a service's other customers, and Vetting does not change it.
+type Ground uint8
+
+const (
+	ByNothing Ground = iota
+	ByTime           // After has passed since his first clean message to the tenant
+	ByPeople         // as Placing.Introduced
+)
+
+// By returns what has made a sender known to a tenant.
+func (k *Known) By(tenant, name string) Ground {
+	return k.lookUp(tenant, Sender{Name: name}, nil).findGround()
+}
+
+func (s status) findGround() Ground {
+	switch {
+	case s.standing != Familiar, s.hasNewCustomer, s.isNew && !s.introduced:
+		return ByNothing
+	case s.introduced && !s.hasCustomer:
+		return ByPeople
+	}
+	return ByTime
+}
+
 // Is reports whether a sender is known to a tenant.
 func (k *Known) Is(tenant, name string) bool { return k.Standing(tenant, name) == Familiar }
 
@@ -82,6 +107,8 @@ type status struct {
 	// isNew holds until After has passed since his first clean message to the tenant, or somebody of it has written to
 	// him, vouched for him or filed his mail. While Redis does not answer, nobody is new.
 	isNew bool
+	// The message claims a customer, though its sender is not known to be a service. The rest is about that sender.
+	hasCustomer, hasNewCustomer bool
 }
 
 // lookUp returns the status of a sender, in one question to the Memory. If w is not nil, it fills that in, and takes the
@@ -106,9 +133,7 @@ func (k *Known) lookUp(tenant string, s Sender, w *witness) status {
 	}
 	values, ages := k.Memory.Labels(asked...)
 	if w != nil {
-		if w.read(values[2*n:]); !w.isService {
-			account = ""
-		}
+		w.read(values[2*n:])
 	}
 	own := k.readStatus(tenant, s.Name, values[:n], ages[:n])
 	switch {
@@ -122,6 +147,10 @@ func (k *Known) lookUp(tenant string, s Sender, w *witness) status {
 		return own
 	}
 	behind := k.readStatus(tenant, account, values[n:2*n], ages[n:2*n])
+	if w != nil && !w.isService {
+		own.hasCustomer, own.hasNewCustomer = true, behind.isNew
+		return own
+	}
 	if s.Role == PassedOn {
 		return behind.inherit(own)
 	}

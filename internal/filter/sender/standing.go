@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"sluice/filter"
+	"sluice/filter/sites"
 	"sluice/internal/filter/catalog"
 	"sluice/policy"
 )
@@ -20,6 +21,8 @@ type Placing struct {
 	// Introduced reports that people have written to him, filed his mail or called it good. If not, only time can have
 	// made him known.
 	Introduced bool
+	// KnownBy is the weakest Ground among the recipients' tenants.
+	KnownBy Ground
 
 	witness *witness // nil: the message claims no customer, or need not
 }
@@ -95,10 +98,16 @@ func (m Module) place(s Sender, c claim, e *filter.Envelope, newTo tenants) (Pla
 		if found.isNew {
 			newTo = append(newTo, tenant)
 		}
+		if asked == nil || found.findGround() < p.KnownBy {
+			p.KnownBy = found.findGround()
+		}
 		if asked != nil {
 			found.standing, found.unreported = agree(found.standing, p.Standing), agree(found.unreported, p.Unreported)
 		}
 		p.Standing, p.Unreported, p.Introduced, asked = found.standing, found.unreported, p.Introduced || found.introduced, append(asked, tenant)
+	}
+	if p.Role == Crowd || p.For == "" && cmp.Or(m.Sites, sites.Default()).IsService(policy.DomainOf(p.Author)) { // any customer may have written it
+		p.KnownBy = ByNothing
 	}
 	return p, newTo
 }
@@ -127,6 +136,9 @@ func (m Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.O
 	// A tag by the tenant's own settings does not count: a rule that tags new senders would keep them new.
 	if s.Outside && o.Verdict == "delivered" && !bad && !isMarkedLocally(&o) && !IsSwayed(&o) && ownScore(&o) < DoubtfulScore {
 		m.meet(cmp.Or(account, s.Name), e)
+		if w := s.witness; w != nil && !w.isService {
+			m.meet(s.asLearned(w.claim).Account(), e)
+		}
 	}
 	switch {
 	case IsSwayed(&o): // a model's word neither makes a sender known, nor keeps him from it

@@ -36,6 +36,7 @@ type Shared struct {
 
 	ListedLinks   *linklist.Set           // nil: link lists are not used
 	PolicyInForce func() *policy.Snapshot // has the tenants of the API too; nil: that of the file
+	Outdated      func() bool             // reports whether people's latest changes may have been undone; may be nil
 
 	Host   *plugin.Host // runs other people's modules; nil: Build makes one, which Stop closes
 	Stderr io.Writer    // gets the standard error of these modules

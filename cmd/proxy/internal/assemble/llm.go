@@ -91,14 +91,17 @@ func (l *Loaded) ListNotes() config.Problems {
 // DescribeLLM says what goes to the language model, which must be on.
 func (l *Loaded) DescribeLLM() string {
 	s := l.LLMSettings
-	what, further := "sender, subject and the beginning of the text", ""
+	what, whose, further := "sender, subject and the beginning of the text", "strangers'", ""
+	if l.LLM.Read == "regulars" {
+		whose = "strangers' and regular senders'"
+	}
 	if s.HeaderOnly {
 		what = "sender and subject"
 	}
 	if strings.HasSuffix(s.Model, ":cloud") || strings.HasSuffix(s.Model, "-cloud") {
 		further = "; Ollama passes requests for such a name on to ollama.com"
 	}
-	return fmt.Sprintf("%s of strangers' mail go to the model %q at %s%s", what, s.Model, s.Where(), further)
+	return fmt.Sprintf("%s of %s mail go to the model %q at %s%s", what, whose, s.Model, s.Where(), further)
 }
 
 func (b *builder) buildLLM() []filter.Entry {
@@ -107,6 +110,7 @@ func (b *builder) buildLLM() []filter.Entry {
 	}
 	b.built.LLM = &llm.Module{
 		Model: llm.New(*b.LLMSettings, b.Log), Exempt: b.Auth.Exempt, Known: b.NewKnownSenders(b.Memory), Sites: b.KnownSites, Skips: b.skipLearning(),
+		Outdated: b.Outdated, ReadsRegulars: b.LLM.Read == "regulars",
 	}
 	return []filter.Entry{b.built.LLM.Entry()}
 }

@@ -52,8 +52,14 @@ func (st *storeStatus) reportDoubts(r *report) {
 	if st.mayLackTenants() {
 		r.say(problem.StoreEmpty, "", "At the first start that is as it should be. Otherwise stop Sluice and mount the disk: mail for tenants of the API is rejected meanwhile.",
 			"The stores had nothing when Sluice started, so it knows no tenant of the API")
+	} else if stores := st.marks.Stores(); len(stores) > 0 && !stores[0].State().Empty.IsZero() && st.site.HasModel() {
+		r.say(problem.StoreEmpty, "", "At the first start that is as it should be. Otherwise stop Sluice and mount the disk: the model reads their mail meanwhile.",
+			"The stores had nothing when Sluice started, so it knows of no tenants who have turned the language model off in the console")
 	}
 }
+
+// isRestored reports whether a store was put back from a copy, and no operator has confirmed it yet.
+func (st *storeStatus) isRestored() bool { return st.marks.HasComeBack(time.Time{}) }
 
 func describeSpan(d time.Duration) string {
 	switch {
@@ -94,6 +100,9 @@ func (st *storeStatus) describeReturn() string {
 		if len(names) > 0 {
 			text += " " + kind.title + " in force: " + strings.Join(names, ", ") + "."
 		}
+	}
+	if st.site.HasModel() {
+		text += " The language model is not asked, as a tenant may have turned it off."
 	}
 	if st.shelving != nil {
 		if n := st.shelving.spool.Status().Withheld; n > 0 {

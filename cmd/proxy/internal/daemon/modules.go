@@ -58,7 +58,7 @@ func (p *Proxy) buildChains(conf site.Config) (*site.Chains, error) {
 	shared := assemble.Shared{
 		Unpacking: p.modules.unpacking, Resolver: p.dns, Log: p.log, Memory: p.pod, Catalogue: p.reports.campaigns.catalogue(),
 		Desk: p.reports.desk, Learner: p.teacher.learner, Written: p.modules.newBook(conf, p.pod), Host: &p.modules.host, VaultIncoming: p.shelving.entries(),
-		ListedLinks: p.linkLists, PolicyInForce: p.site.Policy,
+		ListedLinks: p.linkLists, PolicyInForce: p.site.Policy, Outdated: p.stores.isRestored,
 	}
 	chains := &site.Chains{Local: p.reports.reportMailbox(conf), Relay: p.prepareRelay(conf, &shared)}
 	var err error

@@ -80,7 +80,7 @@ func Examples() (all []Example) {
 // ReadExamples returns the cases of the built-in examples. All are asked about, whatever the site's rules make of them.
 func (r *Reader) ReadExamples() (cases []Case) {
 	for _, x := range Examples() {
-		c := r.judge(x.Subject, x.message, x.authenticated, nil)
+		c := r.judge(x.Subject, x.message, func(m *llm.Message) string { return m.Excerpt(x.authenticated) })
 		c.Spam, c.isExample = x.Spam, true
 		cases = append(cases, c)
 	}

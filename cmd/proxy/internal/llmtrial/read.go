@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"time"
@@ -36,8 +37,6 @@ type Reader struct {
 	inForce *policy.Snapshot
 	scanner *scan.Scanner
 	built   assemble.Built
-
-	someAreOff bool
 }
 
 // ErrNoModel is an error of NewReader.
@@ -51,7 +50,7 @@ func NewReader(ctx context.Context, conf *assemble.Loaded, inForce *policy.Snaps
 	offline := *conf
 	offline.File = new(*conf.File)
 	offline.Antivirus.Engines = nil
-	r := &Reader{conf: conf, inForce: inForce, scanner: &scan.Scanner{Ctx: ctx, Policy: inForce}, someAreOff: llm.IsOffAnywhere(inForce)}
+	r := &Reader{conf: conf, inForce: inForce, scanner: &scan.Scanner{Ctx: ctx, Policy: inForce}}
 	var err error
 	if r.built, err = offline.Build(ctx, assemble.Shared{Delivered: true}); err != nil {
 		return nil, err
@@ -66,40 +65,50 @@ func (r *Reader) Close() {
 	r.built.Stop()
 }
 
-var (
-	errOff         = errors.New("llm.spam and llm.fraud are off for its recipient, so nothing of it is sent")
-	errNoRecipient = errors.New("its header names none of your recipients, and some have turned the model off")
-)
-
 // Read returns the case of a stored message, without the marks of filters. An error says why the message must not be sent.
 func (r *Reader) Read(name string, content []byte) (Case, error) {
 	stored := learning.Restore(content, string(r.conf.Hostname), r.inForce.Scope(policy.Mailbox{}).SubjectMark(), r.conf.KnownSites)
-	var scopes []*policy.Scope
-	for _, address := range stored.Recipients {
-		if m, err := policy.ParseMailbox(address); err == nil && r.inForce.Route(m.Domain) != nil {
-			scopes = append(scopes, r.inForce.Scope(m))
+	a := llm.Arrival{Policy: r.inForce, From: stored.From, Internal: stored.Internal, To: r.listOurs(stored.Recipients)}
+	if len(r.listOurs(stored.Addressed)) == 0 { // a blind copy may have come by any address of its mailbox
+		for _, m := range a.To {
+			a.To = append(a.To, r.inForce.AliasesThrough(m)...)
 		}
 	}
-	if scopes == nil && r.someAreOff {
-		return Case{}, errNoRecipient
+	if stored.IsNull {
+		stored.Message = append([]byte("Return-Path: <>\r\n"), stored.Message...)
 	}
-	if slices.ContainsFunc(scopes, func(sc *policy.Scope) bool { return llm.IsOff(r.inForce, &policy.Case{Scope: sc}) }) {
-		return Case{}, errOff
+	var err error
+	c := r.judge(name, stored.Message, func(m *llm.Message) string {
+		if err = m.CheckPrivacy(a); err != nil {
+			err = fmt.Errorf("%w, so nothing of it is sent", err)
+			return ""
+		}
+		return m.Excerpt(stored.From.Name != "", stored.Recipients...)
+	})
+	return c, err
+}
+
+func (r *Reader) listOurs(addresses []string) (ours []policy.Mailbox) {
+	for _, address := range addresses {
+		m, err := policy.ParseMailbox(address)
+		if err == nil && (r.inForce.Route(m.Domain) != nil || r.inForce.Receives(m)) {
+			ours = append(ours, m)
+		}
 	}
-	return r.judge(name, stored.Message, stored.From.Name != "", stored.Recipients), nil
+	return ours
 }
 
 // dateField matches a header up to the end of its first Date.
 var dateField = regexp.MustCompile(`\A((?:[^\r\n].*\n)*?)(?i:Date):[^\r\n]*`)
 
-func (r *Reader) judge(name string, content []byte, authenticated bool, recipients []string) Case {
+func (r *Reader) judge(name string, content []byte, excerpt func(*llm.Message) string) Case {
 	if at := dateField.FindSubmatchIndex(content); at != nil { // or its age would count against it
 		content = slices.Concat(content[:at[3]], []byte("Date: "+time.Now().Format(time.RFC1123Z)), content[at[1]:])
 	}
 	c := Case{Name: name}
 	r.scanner.Finished = func(run *filter.Run) {
 		if m := llm.OfRun(run); m != nil {
-			c.Excerpt = m.Excerpt(authenticated, recipients...)
+			c.Excerpt = excerpt(m)
 		}
 	}
 	d := r.scanner.Scan(name, content).Disposition()
@@ -112,8 +121,8 @@ type Sample struct {
 	Reader *Reader
 	Size   int // of each label
 
-	Found int // messages that it was given
-	Off   int // of those that it would have kept, the ones that must not be sent
+	Found   int               // messages that it was given
+	Private map[string]string // for each reason why messages must not be sent, the name of one
 
 	kept [2][]rankedCase // good mail and spam, by rank
 }
@@ -136,7 +145,10 @@ func (s *Sample) Add(name string, content []byte, isSpam bool) {
 	}
 	c, err := s.Reader.Read(name, content)
 	if err != nil {
-		s.Off++
+		if s.Private == nil {
+			s.Private = map[string]string{}
+		}
+		s.Private[err.Error()] = name
 		return
 	}
 	c.Spam = isSpam

@@ -26,12 +26,12 @@ func (s *Site) FindModelUse(tenant string) *backend.ModelUse {
 	if model.HeaderOnly {
 		use.Send = "header"
 	}
-	levels := listLevels(in, owner)
-	use.On, use.TurnedOff = !turnModelOff(levels), len(s.book.Of(owner, backend.LLMKind)) > 0
+	levels := llm.ListLevels(in, owner)
+	use.On, use.TurnedOff = !llm.IsOff(levels), len(s.book.Of(owner, backend.LLMKind)) > 0
 	if use.TurnedOff {
 		levels[len(levels)-1] = s.findOperatorsRules(owner)
 	}
-	use.OffByOperator = turnModelOff(levels)
+	use.OffByOperator = llm.IsOff(levels)
 
 	var on, off []string
 	for _, other := range s.listModelOwners(in, tenant) {
@@ -75,15 +75,10 @@ func (s *Site) listModelOwners(in *policy.Snapshot, tenant string) []string {
 	}
 	all = slices.DeleteFunc(all, func(owner string) bool {
 		own, _ := in.Own(owner)
-		return !setsModel(own)
+		return !llm.HasSwitch(own)
 	})
 	slices.Sort(all)
 	return slices.Compact(all)
-}
-
-// setsModel reports whether a level, which may be nil, turns one of the model's rules on or off.
-func setsModel(level *policy.Level) bool {
-	return level != nil && slices.ContainsFunc(catalog.AdverseAnswers, func(rule string) bool { return level.Rules[rule].Off != nil })
 }
 
 // findModelSetting returns an owner's tenant, and whether the model is off for the owner.
@@ -95,35 +90,9 @@ func findModelSetting(in *policy.Snapshot, owner string) (tenant string, isOff b
 		if policy.IsPattern(owner) {
 			owner = "any" + strings.TrimPrefix(owner, "*") // a domain that only the pattern matches
 		}
-		scope := in.Scope(someMailboxOf(owner))
-		return scope.Tenant, llm.IsOff(in, &policy.Case{Scope: scope})
+		tenant = in.TenantOf(policy.DomainOf(owner))
 	}
-	return tenant, turnModelOff(listLevels(in, owner))
-}
-
-// listLevels returns the levels of an owner, from the top. Some may be nil.
-func listLevels(in *policy.Snapshot, owner string) (all []*policy.Level) {
-	for _, name := range in.LevelsOf(owner) {
-		own, _ := in.Own(name)
-		all = append(all, own)
-	}
-	return all
-}
-
-// turnModelOff is llm.IsOff for tenants and groups, which have levels but no Scope to ask.
-func turnModelOff(levels []*policy.Level) bool {
-	for _, rule := range catalog.AdverseAnswers {
-		off := new(false)
-		for _, level := range levels {
-			if level != nil {
-				off = cmp.Or(level.Rules[rule].Off, off)
-			}
-		}
-		if !*off {
-			return false
-		}
-	}
-	return true
+	return tenant, llm.IsOff(llm.ListLevels(in, owner))
 }
 
 // addLLM exports that the model is turned off. The other rules, and what else is set for these, stay.

@@ -11,6 +11,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/console"
+	"sluice/internal/filter/llm"
 	"sluice/internal/problem"
 	"sluice/internal/tenant/routing"
 	"sluice/policy"
@@ -117,7 +118,7 @@ func newTenantIndex(l *assemble.Loaded) *tenantIndex {
 		if own != nil && own.Copies != nil && *own.Copies {
 			x.copying = append(x.copying, owner)
 		}
-		if setsModel(own) {
+		if llm.HasSwitch(own) {
 			x.asking = append(x.asking, owner)
 		}
 	}
