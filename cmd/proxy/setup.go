@@ -37,6 +37,7 @@ type setupFlags struct {
 	LLMModel  string   `name:"llm-model" help:"The model's name at that server." placeholder:"NAME"`
 	LLMKey    string   `name:"llm-key" help:"A file with that server's API key, which setup copies. A new URL drops the old key." placeholder:"FILE"`
 	LLMSend   string   `name:"llm-send" help:"What the model gets: with header, only sender and subject. Default: text." placeholder:"text|header"`
+	LLMRead   string   `name:"llm-read" help:"Whose mail the model gets: with regulars, also that of senders whom only time has made known. Default: strangers." placeholder:"strangers|regulars"`
 }
 
 type setupCommand struct {

@@ -21,6 +21,7 @@ func TestSetupUsage(t *testing.T) {
 		"setup --llm-url ollama:11434":     "--llm-url: want http://",
 		"setup --llm-url no --llm-model m": "leave out --llm-model",
 		"setup --llm-key sk-walrus":        "--llm-key: no such file or directory; want a file",
+		"setup --llm-read all":             "--llm-read: want strangers or regulars",
 		"setup --llm-send all":             "--llm-send: want text or header",
 	} {
 		if code, _, errs := command(t, "", strings.Fields(args)...); code != exitUsage || !strings.Contains(errs, want) {

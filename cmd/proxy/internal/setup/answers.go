@@ -42,6 +42,7 @@ type Answers struct {
 	LLMModel  string   `json:"llm_model,omitempty"`
 	LLMKey    string   `json:"llm_key,omitempty"`
 	LLMSend   string   `json:"llm_send,omitempty"`
+	LLMRead   string   `json:"llm_read,omitempty"`
 }
 
 const (
@@ -82,6 +83,7 @@ func (a *Answers) listFields() []field {
 		{"llm-model", &a.LLMModel, parseLLMModel},
 		{"llm-key", &a.LLMKey, parseLLMKey},
 		{"llm-send", &a.LLMSend, parseLLMSend},
+		{"llm-read", &a.LLMRead, parseLLMRead},
 	}
 }
 
@@ -111,8 +113,8 @@ func (a *Answers) Check() (err error) {
 		return errors.New("--acme=yes and --tls-cert both give the certificate; leave out one")
 	case a.ACME == yes && a.Store == storeNothing:
 		return errors.New("--acme=yes has to keep its certificate; choose --store=settings, which stores no mail, or --acme=no")
-	case a.LLMURL == no && a.LLMModel+a.LLMKey+a.LLMSend != "":
-		return errors.New("--llm-url=no turns the language model off; leave out --llm-model, --llm-key and --llm-send")
+	case a.LLMURL == no && a.LLMModel+a.LLMKey+a.LLMSend+a.LLMRead != "":
+		return errors.New("--llm-url=no turns the language model off; leave out --llm-model, --llm-key, --llm-send and --llm-read")
 	}
 	return nil
 }

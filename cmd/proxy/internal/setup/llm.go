@@ -54,7 +54,7 @@ func NewLLMChange(h *Host, a Answers, toApply bool) (*LLMChange, error) {
 }
 
 func newLLMChange(h *Host, a *Answers) (c *LLMChange, err error) {
-	c = &LLMChange{host: h, answers: Answers{LLMURL: a.LLMURL, LLMModel: a.LLMModel, LLMKey: a.LLMKey, LLMSend: a.LLMSend}}
+	c = &LLMChange{host: h, answers: Answers{LLMURL: a.LLMURL, LLMModel: a.LLMModel, LLMKey: a.LLMKey, LLMSend: a.LLMSend, LLMRead: a.LLMRead}}
 	if a.LLMKey != "" {
 		c.key, err = readLLMKey(a.LLMKey)
 	}
@@ -122,6 +122,9 @@ func (c *LLMChange) describe() string {
 	if !c.isOn() {
 		return "No language model is asked."
 	}
+	if c.conf.LLM.Read == "strangers" && c.answers.LLMRead == "" {
+		return describeLLM(c.conf) + " A spammer who first sends harmless mail gets past it; with --llm-read regulars it reads such senders too."
+	}
 	return describeLLM(c.conf)
 }
 
@@ -187,7 +190,7 @@ func (c *LLMChange) draft(old string) (err error) {
 	case a.LLMModel == "" && now["model"] == nil:
 		return errors.New("name a model that the server has, with --llm-model")
 	default:
-		settings = slices.DeleteFunc([]setting{{"url", a.LLMURL}, {"model", a.LLMModel}, {"send", a.LLMSend}}, func(s setting) bool { return s.value == "" })
+		settings = slices.DeleteFunc([]setting{{"url", a.LLMURL}, {"model", a.LLMModel}, {"send", a.LLMSend}, {"read", a.LLMRead}}, func(s setting) bool { return s.value == "" })
 	}
 	c.old, c.newKeyFile, c.oldKey = old, "", ""
 	if keeps && (c.key == "" || c.isStored(key)) {

@@ -118,7 +118,8 @@ func TestLLMKeyStaysWithItsURL(t *testing.T) {
 	h := newRunningHost(t)
 	first, second, open := llmtest.Start(t, answerRightly(t, firstKey)), llmtest.Start(t, answerRightly(t, secondKey)), llmtest.Start(t, answerRightly(t, ""))
 	h.mustChange(Answers{LLMURL: first.URL, LLMModel: "a", LLMKey: h.writeKey(firstKey)}, true)
-	wantWords(t, h.mustChange(Answers{LLMURL: first.URL + "/", LLMModel: "b", LLMSend: "header"}, true), "The sender and subject of")
+	wantWords(t, h.mustChange(Answers{LLMURL: first.URL + "/", LLMModel: "b", LLMSend: "header"}, true), "The sender and subject of", "with --llm-read regulars")
+	wantWords(t, h.mustChange(Answers{LLMRead: "regulars"}, false), "strangers' and regular senders' mail")
 	_, err := h.change(Answers{LLMURL: second.URL}, true)
 	wantWords(t, fmt.Sprint(err), "The key of the old URL was not sent", "--llm-key")
 

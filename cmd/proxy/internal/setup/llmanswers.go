@@ -13,11 +13,11 @@ import (
 )
 
 // HasLLM reports whether an answer is about the language model.
-func (a *Answers) HasLLM() bool { return a.LLMURL+a.LLMModel+a.LLMKey+a.LLMSend != "" }
+func (a *Answers) HasLLM() bool { return a.LLMURL+a.LLMModel+a.LLMKey+a.LLMSend+a.LLMRead != "" }
 
 func (a *Answers) withoutLLM() Answers {
 	rest := *a
-	rest.LLMURL, rest.LLMModel, rest.LLMKey, rest.LLMSend = "", "", "", ""
+	rest.LLMURL, rest.LLMModel, rest.LLMKey, rest.LLMSend, rest.LLMRead = "", "", "", "", ""
 	return rest
 }
 
@@ -43,6 +43,13 @@ func parseLLMModel(text string) (string, error) {
 func parseLLMSend(text string) (string, error) {
 	if text = strings.ToLower(text); text != "text" && text != "header" {
 		return "", errors.New("want text or header")
+	}
+	return text, nil
+}
+
+func parseLLMRead(text string) (string, error) {
+	if text = strings.ToLower(text); text != "strangers" && text != "regulars" {
+		return "", errors.New("want strangers or regulars")
 	}
 	return text, nil
 }

@@ -47,7 +47,7 @@ func (p *Plan) planContainerLLM(environ []string) (*UntestedLLM, error) {
 	if a.LLMModel == "" {
 		return nil, fmt.Errorf("%s is not set. Name a model that the server has", nameVariable("llm-model"))
 	}
-	m := &UntestedLLM{host: p.host, stores: p.stores(), settings: []setting{{"url", a.LLMURL}, {"model", a.LLMModel}, {"send", a.LLMSend}}}
+	m := &UntestedLLM{host: p.host, stores: p.stores(), settings: []setting{{"url", a.LLMURL}, {"model", a.LLMModel}, {"send", a.LLMSend}, {"read", a.LLMRead}}}
 	if a.LLMKey != "" {
 		if _, err := readLLMKey(a.LLMKey); err != nil {
 			return nil, errors.New(replaceFlags(err.Error()))
