@@ -23,6 +23,8 @@ type ModelUse struct {
 	Model  string `json:"model"`
 	Server string `json:"server,omitempty"` // scheme and host; only operators get it
 	Send   string `json:"send"`             // text or header
+	// Regulars reports that senders whom only time has made known are read too.
+	Regulars bool `json:"regulars,omitempty"`
 
 	On            bool `json:"on"`              // at the tenant's own level
 	TurnedOff     bool `json:"turned_off"`      // it has a record of LLMKind

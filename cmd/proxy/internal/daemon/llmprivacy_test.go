@@ -111,6 +111,7 @@ func TestWhoIsWorthAskingAbout(t *testing.T) {
 	want(false, "that customer again", annAtSchool, "Reply-To: a@choir.test\r\n")
 	want(true, "another customer", annAtSchool, "Reply-To: a@lure.test\r\n")
 	s.edit("model: tiny", "model: tiny, read: regulars")
+	s.admin().see("GET /settings/tenant:school", "and regular senders")
 	want(true, "known by time, with the key", annAtSchool, "")
 	s.move(sentMail{delivered: string(s.last())}, "ham", annAtSchool)
 	want(false, "known by a colleague's word", bobAtSchool, "")
@@ -118,6 +119,7 @@ func TestWhoIsWorthAskingAbout(t *testing.T) {
 
 func TestNotSpamEndsTheModelsTagForHer(t *testing.T) {
 	s := startModelSite(t, "learned: {online: false}")
+	s.operator().see("GET /status", "The stores had nothing")
 	s.move(s.want("llm.spam", "news@club.test", annAtSchool, 1), "ham", annAtSchool)
 	s.want("", "news@club.test", "head@school.test", 2)
 	s.want("llm.spam", "news@club.test", bobAtSchool, 1)

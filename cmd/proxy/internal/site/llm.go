@@ -23,6 +23,7 @@ func (s *Site) FindModelUse(tenant string) *backend.ModelUse {
 		return nil
 	}
 	use := &backend.ModelUse{Model: model.Model, Server: model.Where(), Send: "text", OnFor: []string{}, OffFor: []string{}}
+	use.Regulars = s.conf().LLM.Read == "regulars"
 	if model.HeaderOnly {
 		use.Send = "header"
 	}
