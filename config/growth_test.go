@@ -105,7 +105,7 @@ tenants:
 		plain := func(leftOut func(string) bool) string {
 			p := f.hashPrinter(leftOut)
 			p.unset = nil
-			sum := sha256.Sum256([]byte(p.keys(reflect.ValueOf(f.Config), "")))
+			sum := sha256.Sum256([]byte(p.keys(reflect.ValueOf(f.hashedConfig()), "")))
 			return hex.EncodeToString(sum[:6])
 		}
 		if len(f.Tenants) != 3 || f.Hash != plain(f.namesOnePod) || f.SharedHash != plain(hostSettings.MatchString) {

@@ -26,12 +26,7 @@ var hostSettings = regexp.MustCompile(`^(hostname|(acme|admin|console|cluster|li
 func (l *File) setHashes() {
 	own, shared := l.hashPrinter(l.namesOnePod), l.hashPrinter(isHostSetting)
 	ownSum, sharedSum := sha256.New(), sha256.New()
-	hashed := l.Config
-	hashed.DNSLists = l.hashedDNSLists()
-	if !l.isSet("content.unpack.time") {
-		hashed.Content.Unpack.Time = 5 * time.Second // the default up to 0.6.0
-	}
-	both, config := io.MultiWriter(ownSum, sharedSum), reflect.ValueOf(hashed)
+	both, config := io.MultiWriter(ownSum, sharedSum), reflect.ValueOf(l.hashedConfig())
 	for _, f := range fieldsOf(config.Type()) {
 		if f.key == "tenants" || f.key == "routes" && !l.routesNameHost() { // long, and the same for both
 			own.writeKey(both, config, f)
@@ -44,6 +39,16 @@ func (l *File) setHashes() {
 		fmt.Fprintf(both, "%s %x\n", name, l.sums[name])
 	}
 	l.Hash, l.SharedHash = hex.EncodeToString(ownSum.Sum(nil)[:6]), hex.EncodeToString(sharedSum.Sum(nil)[:6])
+}
+
+// hashedConfig returns the configuration with the first values of the defaults that have changed.
+func (l *File) hashedConfig() Config {
+	hashed := l.Config
+	hashed.DNSLists = l.hashedDNSLists()
+	if hashed.Content.Unpack.Time == 30*time.Second {
+		hashed.Content.Unpack.Time = 5 * time.Second
+	}
+	return hashed
 }
 
 // routesNameHost reports whether a route has one of a host's own settings.

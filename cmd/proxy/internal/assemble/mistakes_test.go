@@ -105,7 +105,7 @@ func TestMistakes(t *testing.T) {
 		{"", "allow: [a.test, {sender: b.test, rules: [encrypted.archive]}]", ""},
 		{"", "allow: [{sender: b.test, rules: [user.mine]}]\nuser_rules: [{name: mine, when: size > 1, score: 1}]", ""},
 		{"", "allow: [{sender: b.test, rules: [encrypted.archiv]}]", `12:34: there is no rule "encrypted.archiv"; nearest "encrypted.archive"`},
-		{"", `allow: [{sender: b.test, rules: ["pdf.*"]}]`, "12:34: a star stands for no rules; write each: pdf.script, pdf.launch, pdf.file, pdf.action, pdf.form"},
+		{"", `allow: [{sender: b.test, rules: ["pdf.*"]}]`, "12:34: a star stands for no rules; write each: pdf.script, pdf.launch, pdf.link, pdf.file, pdf.action, pdf.form"},
 		{"", "allow: [{sender: b.test, rules: [list.block]}]", `12:34: "list.block" cannot be forgiven; an entry without rules can be an exception to a block`},
 		{"", "allow: [{sender: b.test, rules: []}]", `12:33: "rules" names none; an entry for everything is the sender alone, without "rules"`},
 		{"", "allow: [{sender: b.test}]", `12:9: key "rules" is missing`},
