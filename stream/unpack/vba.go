@@ -150,6 +150,9 @@ func (m *macros) read(source []byte) {
 
 // appendCode appends a line without its comment, and with empty strings: "open" means nothing there.
 func (m *macros) appendCode(code, line []byte) []byte {
+	if len(code) == 0 && at(bytes.TrimLeft(line, " \t"), 0, "rem ") {
+		return code
+	}
 	for {
 		i := bytes.IndexAny(line, `"'[`)
 		switch {
