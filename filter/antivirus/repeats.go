@@ -25,8 +25,9 @@ type repeats struct {
 }
 
 // add counts the vote on a message, and reports whether a retry would fail in the same way.
-func (r *repeats) add(message uint64, v Vote) (lasting bool) {
-	if v.Result == Unscannable && (v.Reason == TooLarge || v.Reason == Limit) {
+func (r *repeats) add(message uint64, v Vote, kind Type) (lasting bool) {
+	limited := v.Result == Unscannable && (v.Reason == TooLarge || v.Reason == Limit)
+	if limited && (kind != TypeICAP || v.Reason == TooLarge) {
 		return true
 	}
 	r.mu.Lock()
@@ -39,12 +40,16 @@ func (r *repeats) add(message uint64, v Vote) (lasting bool) {
 		r.attempts.Remove(message)
 		return false
 	}
+	n, _ := r.attempts.Get(message)
+	if limited { // ICAP services report a timeout like any other obstacle, so it has to come twice
+		r.attempts.Add(message, n+1)
+		return n > 0
+	}
 	sound := r.run >= soundRun
 	r.run = 0
 	if !sound || v.Result == Failed && v.Reason != Deadline && v.Reason != Behind && v.Reason != NoMemory {
 		return false
 	}
-	n, _ := r.attempts.Get(message)
 	r.attempts.Add(message, n+1)
 	return n+1 >= lastAttempt
 }

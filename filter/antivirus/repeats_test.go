@@ -50,3 +50,12 @@ func TestRepeats(t *testing.T) {
 		}
 	}
 }
+
+func TestICAPObstacleComesTwice(t *testing.T) {
+	var r repeats
+	for i, message := range []uint64{1, 2, 1} {
+		if got := r.add(message, unscannable(Limit), TypeICAP); got != (i == 2) {
+			t.Errorf("attempt %d: lasting is %v", i, got)
+		}
+	}
+}

@@ -17,7 +17,7 @@ func (s *scanner) publish() {
 	var t tally
 	for _, b := range s.ballots {
 		v := b.vote()
-		b.lasting = b.asked && b.engine.repeats.add(s.identify(), v)
+		b.lasting = b.asked && b.engine.repeats.add(s.identify(), v, b.engine.kind)
 		b.engine.counts.vote(v, b.took)
 		s.channel.Voted(filter.EngineVote{Name: b.engine.name, Result: v.word(), Detail: v.detail(), Took: b.took})
 		switch {
