@@ -154,16 +154,16 @@ func typeByName(name string) unpack.Type {
 	return unpack.ByExtension(name[strings.LastIndexByte(name, '.')+1:])
 }
 
-// lateSignatures are the unsupported containers whose signature may come after the head. Other trades use the extensions of the rest.
-var lateSignatures = []unpack.Type{unpack.TypeISO, unpack.TypeUDF, unpack.TypeDisk, "vhd", "dmg", unpack.TypeCAB, unpack.TypeACE, unpack.TypeARJ, unpack.TypeLHA}
+// sureSignatures are unsupported containers that always begin with their signature, and whose extensions other trades use.
+var sureSignatures = []unpack.Type{"xar", "egg", "squashfs", "wim", unpack.TypeCompact}
 
 // byNames returns the type that a part's names suggest, or nil. It is for octets without a
 // signature: disc images and Brotli have none, and programs open a zip without checking it.
 func byNames(names []string, head []byte) []unpack.Type {
 	for _, name := range names {
 		switch t := typeByName(name); {
-		case !strings.Contains(name, "."):
-		case t == unpack.TypeBrotli, slices.Contains(lateSignatures, t) && !plainText(head):
+		case !strings.Contains(name, "."), slices.Contains(sureSignatures, t):
+		case t.Unsupported() && (t == unpack.TypeBrotli || !plainText(head)):
 			return []unpack.Type{t}
 		case (t == unpack.TypeZip || t == unpack.TypeLZMA) && bytes.IndexByte(head, 0) >= 0:
 			return []unpack.Type{t}
