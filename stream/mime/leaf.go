@@ -95,7 +95,7 @@ func (p *Parser) newLeaf(n *node, e transfer, inner *feed) *leaf {
 	switch {
 	case l.fileNames == nil && tnefForm.fits(n.part): // sniff finds TNEF behind a signed file's name
 		l.startTNEF()
-	case smimeForm.fits(n.part):
+	case l.fileNames != nil, smimeForm.fits(n.part): // no other reader opens what package cms calls an envelope
 		l.der = use(&t.der, func() *der { return new(der) })
 		l.der.reset()
 		if l.fileNames != nil {

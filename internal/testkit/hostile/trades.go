@@ -83,6 +83,7 @@ func tradeCases() []Case {
 		{37, "encrypted driver", Attach("a.zip", zipOf(zipEntry{name: "a.sys", data: logLines(2), flags: 1})), banned},
 		{37, "signed script in a zip", Attach("a.zip", zipOf(zipEntry{name: "a.js.p7m", data: Sign(quiz.data, 0)})), banned},
 		{37, "zip behind a signed file", Attach("a.txt.p7m", append(Sign(logLines(90), 0), script...)), banned},
+		{37, "signed zip, a long s in its extension", Attach("a.zip.p7\u017F", Sign(script, 0)), banned},
 		{37, "zip beside a signed file", Attach("a.txt.p7m", []byte(signed(der, der(0x0C, string(script))+der(0x04, "a")))), banned},
 		{37, "signed mail that begins like a PDF", Attach("a.pdf.p7m", Sign(raw("%PDF-1.4\n"+eicarPart()), 7)), found()},
 	}
