@@ -15,9 +15,10 @@ type tally struct {
 // publish publishes the findings that follow from the votes, engine by engine.
 func (s *scanner) publish() {
 	var t tally
+	message := s.identify()
 	for _, b := range s.ballots {
 		v := b.vote()
-		b.lasting = b.asked && b.engine.repeats.add(s.identify(), v, b.engine.kind)
+		b.lasting = b.asked && b.engine.repeats.add(message, v, b.engine.kind)
 		b.engine.counts.vote(v, b.took)
 		s.channel.Voted(filter.EngineVote{Name: b.engine.name, Result: v.word(), Detail: v.detail(), Took: b.took})
 		switch {

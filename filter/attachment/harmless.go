@@ -60,15 +60,22 @@ func isMisdeclared(p *filter.Part, media string) bool {
 	if len(p.Names) == 0 || len(p.Types) == 0 || !slices.Contains(binaryPrograms, media) {
 		return false
 	}
-	agree := true
+	agree, _ := checkExtensions(p, func(ext string) bool {
+		return decoys[ext] && !unpack.Mismatch(ext, p.Types) && (p.Types[0] != unpack.TypeText || unpack.ByExtension(ext) == unpack.TypeText)
+	})
+	return agree
+}
+
+// checkExtensions reports whether the extension fits in every reading of p's names, and returns their tricks.
+func checkExtensions(p *filter.Part, fits func(ext string) bool) (all bool, t tricks) {
+	all = true
 	for _, name := range p.Names {
-		readings(name, func(text string) {
+		t |= readings(name, func(text string) {
 			_, ext := extension(text)
-			agree = agree && decoys[ext] && !unpack.Mismatch(ext, p.Types) &&
-				(p.Types[0] != unpack.TypeText || unpack.ByExtension(ext) == unpack.TypeText)
+			all = all && fits(ext)
 		})
 	}
-	return agree
+	return all, t
 }
 
 // packageExtensions are those of books, reports, lessons and charts that are zips. Their own program opens them, and runs
@@ -99,16 +106,15 @@ func isData(p *filter.Part) bool {
 
 // isPackage reports whether all names of p have one of packageExtensions, and its octets agree.
 func isPackage(p *filter.Part) bool {
-	is := len(p.Names) > 0 && len(p.Types) > 0
-	for _, name := range p.Names {
-		tricks := readings(name, func(text string) {
-			_, ext := extension(text)
-			is = is && slices.Contains(packageExtensions, ext) && (p.Types[0] == unpack.TypeEPUB ||
-				ext != "epub" && (p.Types[0] == unpack.TypeZip || p.Types[0] == unpack.TypeJar || p.Types[0].Family() == unpack.TypeOOXML.Family()))
-		})
-		is = is && tricks == 0
+	if len(p.Names) == 0 || len(p.Types) == 0 {
+		return false
 	}
-	return is
+	t := p.Types[0]
+	zipped := t == unpack.TypeZip || t == unpack.TypeJar || t.Family() == unpack.TypeOOXML.Family()
+	agree, found := checkExtensions(p, func(ext string) bool {
+		return slices.Contains(packageExtensions, ext) && (t == unpack.TypeEPUB || ext != "epub" && zipped)
+	})
+	return agree && found == 0
 }
 
 // borrowsManifest reports whether p, which has the manifest of a Java archive, is named as a format of its own. Any

@@ -231,7 +231,7 @@ func (b *Budget) Hold(n int64) (Note, bool) {
 		b.free(-n)
 		return Note{}, true
 	}
-	ok := n <= b.Limits.Memory-b.used && b.reserve(n)
+	ok := n <= b.Limits.Memory-b.used && b.reserve(n) // not tryReserve: too small a Memory must give a Note
 	return b.end, ok
 }
 

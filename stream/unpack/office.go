@@ -140,7 +140,7 @@ func (o *office) survey() {
 			})
 		case "_vba_project":
 			o.note(RuleMacro, Middle, "")
-			o.read(n, ovbaSource, func(b []byte) { o.macros.inCompiled |= findCompiled(b) })
+			o.read(n, ovbaSource, func(b []byte) { o.macros.inCompiled |= findCompiled(bytes.ToLower(b)) })
 			if o.modules[n.parent] == nil {
 				o.modules[n.parent] = []vbaModule{}
 			}

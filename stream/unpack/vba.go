@@ -76,9 +76,8 @@ var vbaTables = wordSet("collection vba.collection dictionary scripting.dictiona
 // vbaCompiled are the calls that are searched for in compiled code. They are few, as that also has the names of deleted code.
 var vbaCompiled = strings.Fields("shell createobject getobject urldownloadtofile virtualalloc winexec")
 
-// findCompiled returns a bit for each of vbaCompiled in b.
+// findCompiled returns a bit for each of vbaCompiled in b, which is in lower case.
 func findCompiled(b []byte) (bits uint) {
-	b = bytes.ToLower(b)
 	for i, word := range vbaCompiled {
 		if bytes.Contains(b, []byte(word)) {
 			bits |= 1 << i
@@ -131,9 +130,10 @@ func (m *macros) note(out *emitter) {
 
 // read adds the source of a module.
 func (m *macros) read(source []byte) {
+	source = bytes.ToLower(source)
 	m.inSource |= findCompiled(source)
 	var code []byte
-	for line := range bytes.FieldsFuncSeq(bytes.ToLower(source), func(r rune) bool { return r == '\r' || r == '\n' }) {
+	for line := range bytes.FieldsFuncSeq(source, func(r rune) bool { return r == '\r' || r == '\n' }) {
 		if !m.calls && (len(line) > 200 || bytes.Contains(line, []byte("chr")) || bytes.Contains(line, []byte("reverse"))) {
 			m.disguised = m.disguised || m.match(vbaDisguise, line)
 		}
