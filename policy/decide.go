@@ -2,8 +2,9 @@ package policy
 
 import (
 	"cmp"
-	"math"
 	"slices"
+
+	"sluice/internal/filter/tally"
 )
 
 // A Finding is one fact a module states about a session or a message.
@@ -43,8 +44,10 @@ type Finding struct {
 	// Leeway is how many of the message's points rest on the word of single persons, who may be wrong. These points can
 	// get it tagged or quarantined, but never lift its score to the threshold for rejection.
 	Leeway float64
-	// Withheld is how many points the module has kept out of Score, lest its rules together get a message rejected.
+	// Withheld is how many points are kept out of Score, lest some rules together get a message rejected.
 	Withheld float64
+	// Note says why Score is not what the rule has given. Modules leave it zero.
+	Note tally.Note
 }
 
 // A Class names the setting that decides about a finding if the operator has set no action for its
@@ -104,22 +107,6 @@ func (d Disposition) Joins(e Disposition) bool {
 	return d.Action == e.Action && d.Route == e.Route && d.Mark == e.Mark && d.Released == e.Released
 }
 
-// maxScore bounds the score of one finding, in points: 1,000,000, far beyond any threshold,
-// so that sums do not overflow.
-const maxScore = 1e6
-
-// grainsPerPoint is 1,000: scores are added as whole thousandths of a point, because a sum of
-// floats would depend on the order of findings.
-const grainsPerPoint = 1000
-
-// grains returns a score in grains; 0 for NaN.
-func grains(score float64) int64 {
-	if math.IsNaN(score) {
-		return 0
-	}
-	return int64(math.Round(min(max(score, -maxScore), maxScore) * grainsPerPoint))
-}
-
 // A rule is a RuleSetting with its route looked up.
 type rule struct {
 	off    bool
@@ -147,17 +134,8 @@ type verdict struct {
 	trusted bool
 	least   Action // the most severe action that findings asked for, without soft mode
 
-	score  int64 // grains
-	firm   int64 // likewise, without Finding.Leeway
-	top    int64 // the largest single score
-	topped *Finding
-	// withheld are the grains that caps have kept out of score.
-	withheld int64
-
-	overlap         overlap
-	firmOverlap     overlap
-	uncappedOverlap overlap
-	guesses         guesses // their points are not in score until addMild
+	total  tally.Total
+	topped *Finding // that of total.Top
 }
 
 // A judge decides one Case.
@@ -178,7 +156,7 @@ func (s *Snapshot) judge(c *Case) judge {
 
 // concerns reports whether f is about these recipients.
 func (j judge) concerns(f *Finding) bool {
-	return j.scope.concerns(f) && (f.Domain == "" || f.Domain == j.domain)
+	return j.scope.concerns(f) && (f.Domain == "" || f.Domain == j.domain || j.domain == anyDomain)
 }
 
 // Decide returns what to do with a message for the recipients of a Scope. The operator's settings
@@ -232,59 +210,45 @@ func (s *Snapshot) decide(c *Case) Disposition {
 		c.Added = slices.Concat(c.Added, found, j.noteForgiven(found))
 	}
 	would, real := j.begin(listing)
-	var isNew *Finding // weighed last, as all others decide whether it counts
-	shadowed := false
-	for _, findings := range [...][]Finding{c.Findings, c.Added} {
-		for i := range findings {
-			f := &findings[i]
-			r := j.scope.rules.of(f.Rule)
-			if r.off || !j.concerns(f) || j.forgives(f.Rule) {
-				continue
-			}
-			if f.Class == NewSender {
-				isNew, shadowed = f, shadowed || r.shadow
-				continue
-			}
-			j.weigh(&would, f, &r)
-			if r.shadow {
-				shadowed = true
-				continue
-			}
-			j.weigh(&real, f, &r)
-		}
+	findings := pointTo(make([]*Finding, 0, usualFindings), c.Findings, c.Added)
+	d, shadowed := j.settle(&would, findings, true, c)
+	acted := d
+	if shadowed {
+		acted, _ = j.settle(&real, findings, false, c)
+	} else {
+		real = would
 	}
-	j.grantLeeway(&would)
-	j.grantLeeway(&real)
-	j.addMild(&would)
-	j.addMild(&real)
-	d := j.settle(&would, isNew, c)
 	c.Weight, c.Forecast = j.weight(&would, &real, c.Personal.Sensitivity), Forecast{Action: d.Action, Rule: d.Rule, Threshold: d.Threshold}
 	if s.Shadow(j.route, j.scope) {
-		return d.lowered(Disposition{Score: d.Score})
+		acted = Disposition{Score: d.Score}
 	}
-	if !shadowed {
-		return d
-	}
-	if isNew != nil {
-		if r := j.scope.rules.of(isNew.Rule); r.shadow {
-			isNew = nil
-		}
-	}
-	return d.lowered(j.settle(&real, isNew, c))
+	return d.lowered(acted)
 }
 
-// settle returns the disposition for a verdict. isNew is the finding that the sender is new,
-// which is not in the verdict yet; nil: there is none.
-func (j judge) settle(v *verdict, isNew *Finding, c *Case) Disposition {
-	d := j.disposition(v)
+// settle adds findings to a verdict, and returns its disposition. shadowed reports that some are of rules in shadow mode.
+func (j judge) settle(v *verdict, findings []*Finding, withShadow bool, c *Case) (d Disposition, shadowed bool) {
+	var isNew *Finding // weighed last, as all others decide whether it counts
+	counted := make([]*Finding, 0, usualFindings)
+	for _, f := range findings {
+		r := j.scope.rules.of(f.Rule)
+		if r.off || !j.concerns(f) || j.forgives(f.Rule) || r.shadow && !withShadow {
+			continue
+		}
+		if shadowed = shadowed || r.shadow; f.Class == NewSender {
+			isNew = f
+			continue
+		}
+		j.weigh(v, f, &r)
+		counted = append(counted, f)
+	}
+	d = j.disposition(v, counted)
 	wait := j.greylistFor(v, &d, c)
 	if wait != "" && isNew != nil {
-		r := j.scope.rules.of(isNew.Rule)
-		j.weigh(v, isNew, &r)
-		d = j.disposition(v)
+		j.weigh(v, isNew, new(j.scope.rules.of(isNew.Rule)))
+		d = j.disposition(v, append(counted, isNew))
 	}
 	d.Greylist = wait
-	return d
+	return d, shadowed
 }
 
 // askLists returns what the lists say about the sender. If a list decides, askLists adds a finding
@@ -324,18 +288,8 @@ func (d Disposition) lowered(to Disposition) Disposition {
 	return to
 }
 
-// weigh adds one finding to v. r has the operator's settings for its rule.
+// weigh adds the action that a finding asks for to v. r has the operator's settings for its rule.
 func (j judge) weigh(v *verdict, f *Finding, r *rule) {
-	n := v.guesses.add(f, f.grains(r), r.scored)
-	counted, uncapped := v.overlap.add(f, n), n
-	if !r.scored {
-		uncapped += grains(f.Withheld)
-	}
-	v.score, v.withheld = v.score+counted, v.withheld+v.uncappedOverlap.add(f, uncapped)-counted
-	v.firm += v.firmOverlap.add(f, n-j.leewayOf(f, r))
-	if n > v.top {
-		v.top, v.topped = n, f
-	}
 	a, target := j.force(f, v.trusted), r.route
 	switch {
 	case r.acts:
@@ -364,14 +318,6 @@ func (j judge) weigh(v *verdict, f *Finding, r *rule) {
 	if v.raise(a, f, target, r.text) {
 		v.soft, v.class = soft, f.Class
 	}
-}
-
-// grains returns what f adds to the score, in grains.
-func (f *Finding) grains(r *rule) int64 {
-	if r.scored {
-		return grains(r.score)
-	}
-	return grains(f.Score)
 }
 
 // force returns the action that f asks for, given the operator's setting for its class.
@@ -411,7 +357,7 @@ func (v *verdict) raise(a Action, f *Finding, target *Route, text string) bool {
 
 // applyThresholds adds what the score asks for, and applies soft mode.
 func (j judge) applyThresholds(v *verdict) {
-	action, threshold := j.thresholds.reached(v.score)
+	action, threshold := j.thresholds.reached(v.total.Score)
 	if action != Deliver && !v.trusted && !j.released { // so some finding has a score
 		target := j.scope.quarantine
 		if action == Quarantine && target == nil {
@@ -428,7 +374,7 @@ func (j judge) applyThresholds(v *verdict) {
 }
 
 // reached returns the action for a score and the threshold that decided, or Deliver and 0.
-func (t thresholds) reached(score int64) (Action, float64) {
+func (t thresholds) reached(score tally.Grains) (Action, float64) {
 	for _, at := range [...]struct {
 		Action
 		threshold float64
@@ -441,19 +387,22 @@ func (t thresholds) reached(score int64) (Action, float64) {
 }
 
 // thresholdGrains returns a threshold in grains: 0 if it means never, otherwise at least 1.
-func thresholdGrains(threshold float64) int64 {
+func thresholdGrains(threshold float64) tally.Grains {
 	if threshold <= 0 {
 		return 0
 	}
-	return max(1, grains(threshold))
+	return max(1, tally.ToGrains(threshold))
 }
 
-func (j judge) disposition(v *verdict) Disposition {
+func (j judge) disposition(v *verdict, findings []*Finding) Disposition {
+	if _, v.total = j.count(make([]tally.Line, 0, usualFindings), findings, true); v.total.Top >= 0 {
+		v.topped = findings[v.total.Top]
+	}
 	j.applyThresholds(v)
 	d := Disposition{
 		Action:    v.action,
 		Route:     v.route,
-		Score:     float64(v.score) / grainsPerPoint,
+		Score:     v.total.Score.Points(),
 		Soft:      v.soft,
 		Class:     v.class,
 		Threshold: v.reached,

@@ -23,8 +23,7 @@
 // earliest.go, hostname.go) itself; their results are findings like those of modules. Lists are compared with
 // the reverse-path and with From (origin.go); remedy.go chooses the entry for a message. An allow list can forgive
 // a sender the findings of single rules (forgive.go). Every sender can reach a postmaster
-// (postmaster.go). Everything that differs between actions is in action.go. Another filter's score
-// is not added to that of our content rules (overlap.go). A guess never gets mail refused (mild.go).
+// (postmaster.go). Everything that differs between actions is in action.go. Package tally counts the points.
 //
 // A Provenance says whether mail is incoming, outgoing or our own (provenance.go). relay.go has the
 // clients and routes of outgoing mail, outgoing.go the settings that its sender chooses.

@@ -1,6 +1,11 @@
 package policy
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+
+	"sluice/internal/filter/tally"
+)
 
 // An Effect is what one finding contributes to a disposition, to explain it.
 type Effect struct {
@@ -25,38 +30,30 @@ func (s *Snapshot) Effect(c *Case, f *Finding) Effect {
 	}
 	v, _ := j.begin(c.listing(j.scope))
 	j.weigh(&v, f, &r)
-	if f.Overlaps {
-		v.score = j.surplusOf(f, c.Findings)
+	all := pointTo(nil, c.Findings, c.Added)
+	i := slices.IndexFunc(all, func(other *Finding) bool { return *other == *f })
+	if i < 0 {
+		all, i = append(all, f), len(all)
 	}
-	if f.Mild {
-		if rule, n := j.countMild(c.Findings, c.Added); rule == f.Rule {
-			v.score = n
-		}
-	}
-	return Effect{Shadow: r.shadow, Score: float64(v.score) / grainsPerPoint, Action: v.action}
+	lines, _ := j.count(nil, all, r.shadow || s.Shadow(j.route, j.scope))
+	return Effect{Shadow: r.shadow, Score: lines[i].Counted.Points(), Action: v.action}
 }
 
-// CountFor sets the Score of each finding to the points that it adds for c's recipients: 0 if it
-// does not count. It ignores Finding.Domain.
+// CountFor sets the Score of each finding to the points that it adds for c's recipients, 0 if it does not count, and its
+// Note to the reason. A rule in shadow mode gets the points that it would add. Without c.Domain it ignores Finding.Domain.
 func (s *Snapshot) CountFor(c *Case, findings []Finding) {
-	j := s.judge(c)
-	mild, mildGrains := "", int64(0)
-	if slices.ContainsFunc(findings, func(f Finding) bool { return f.Mild }) {
-		mild, mildGrains = j.countMild(findings)
+	j, all := s.judge(c), pointTo(make([]*Finding, 0, usualFindings), findings)
+	j.domain = cmp.Or(j.domain, anyDomain)
+	lines, _ := j.count(make([]tally.Line, 0, usualFindings), all, s.Shadow(j.route, j.scope))
+	var would []tally.Line
+	if slices.ContainsFunc(lines, func(l tally.Line) bool { return l.Why == tally.Shadow }) {
+		would, _ = j.count(nil, all, true)
 	}
-	o := j.overlapOf(findings)
-	for i := range findings {
-		f := &findings[i]
-		n := j.count(f)
-		if f.Rule == mild {
-			n = mildGrains
-		} else if f.Mild {
-			n = 0
+	for i, l := range lines {
+		if l.Why == tally.Shadow {
+			l.Counted = would[i].Counted
 		}
-		if f.Overlaps {
-			n, f.Overlaps = o.add(f, n), false // what is left is an ordinary score
-		}
-		f.Score = float64(n) / grainsPerPoint
+		findings[i].Score, findings[i].Note, findings[i].Overlaps = l.Counted.Points(), l.Note(), false // what is left is an ordinary score
 	}
 }
 

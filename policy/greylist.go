@@ -69,7 +69,7 @@ func (j judge) greylistFor(v *verdict, d *Disposition, c *Case) GreylistMode {
 	switch mode := j.scope.greylist.Mode; {
 	case mode != GreylistDoubt && mode != GreylistAll, v.trusted, j.released, early && null:
 	case d.Action.Over(Quarantine): // nobody would get it when it comes again
-	case j.thresholds.greylist > 0 && v.score >= thresholdGrains(j.thresholds.greylist):
+	case j.thresholds.greylist > 0 && v.total.Score >= thresholdGrains(j.thresholds.greylist):
 		return GreylistDoubt
 	case mode == GreylistAll && (early || null): // other mail was greylisted at RCPT
 		return GreylistAll

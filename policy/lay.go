@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"sluice/internal/filter/tally"
 )
 
 // rules are the merged settings of rules at one level.
@@ -175,7 +177,7 @@ func (b *builder) layRule(r *rule, set RuleSetting, quarantine *Route, path stri
 		r.off = *set.Off
 	}
 	if set.Score != nil {
-		if math.IsNaN(*set.Score) || math.Abs(*set.Score) > maxScore {
+		if math.IsNaN(*set.Score) || math.Abs(*set.Score) > tally.MaxPoints {
 			b.fail(path+".score", "not a number between -1000000 and 1000000")
 		}
 		r.score, r.scored = *set.Score, true
@@ -214,7 +216,7 @@ func (r *rules) sum() {
 			fmt.Fprintf(h, "%q off\n", name)
 		default:
 			fmt.Fprintf(h, "%q %t %s %q %t %d %t %t %q\n", name,
-				one.acts, one.action, one.route.name(), one.scored, grains(one.score), one.soft, one.shadow, one.text)
+				one.acts, one.action, one.route.name(), one.scored, tally.ToGrains(one.score), one.soft, one.shadow, one.text)
 		}
 	}
 	r.digest = digestHex(h)
@@ -247,7 +249,7 @@ func (b *builder) layThresholds(sc *Scope, level *Level, path string) {
 			*t.to = *t.merged
 		}
 		switch score := *t.to; {
-		case math.IsNaN(score) || score < 0 || score > maxScore:
+		case math.IsNaN(score) || score < 0 || score > tally.MaxPoints:
 			if t.set != nil {
 				b.fail(at, "not a number between 0 and 1000000")
 			}

@@ -3,6 +3,8 @@ package policy
 import (
 	"slices"
 	"testing"
+
+	"sluice/internal/filter/tally"
 )
 
 func TestMildFinding(t *testing.T) {
@@ -43,7 +45,7 @@ func TestMildFinding(t *testing.T) {
 					t.Errorf("%s: %s has the effect %v, but counts %v", name, f.Rule, e.Score, f.Score)
 				}
 			}
-			if sum := counted[0].Score + counted[1].Score; grains(sum) != grains(c.score) {
+			if sum := counted[0].Score + counted[1].Score; tally.ToGrains(sum) != tally.ToGrains(c.score) {
 				t.Errorf("%s: the explanation adds up to %v", name, sum)
 			}
 		}

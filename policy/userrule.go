@@ -398,9 +398,10 @@ func (r *userRule) holds(machine *vm.VM, env *facts) (holds, ok bool) {
 
 // facts returns what expressions can use of c. c is a copy, as closures keep it.
 func (j judge) facts(c Case) *facts {
+	_, total := j.count(nil, pointTo(nil, c.Findings, c.Added), false)
 	f := &facts{
 		Helo: strings.ToLower(c.Helo), PTR: strings.ToLower(strings.TrimSuffix(c.PTR, ".")),
-		Size: int(c.Size), Score: float64(j.seen(c.Findings)+j.seen(c.Added)) / grainsPerPoint,
+		Size: int(c.Size), Score: total.Score.Points(),
 		Headers: c.headers(), TLS: c.TLS,
 	}
 	if !c.Sender.IsNull() {
@@ -437,18 +438,6 @@ func (j judge) facts(c Case) *facts {
 		return err == nil && peer.IsValid() && p.Contains(peer)
 	}
 	return f
-}
-
-// seen returns the score, in grains, of findings that are neither off, nor in shadow, nor forgiven.
-func (j judge) seen(findings []Finding) (sum int64) {
-	var o overlap
-	for i := range findings {
-		r := j.scope.rules.of(findings[i].Rule)
-		if !r.off && !r.shadow && j.concerns(&findings[i]) && !j.forgives(findings[i].Rule) {
-			sum += o.add(&findings[i], findings[i].grains(&r))
-		}
-	}
-	return sum
 }
 
 // headers returns c.Header with a cache, as a condition may call it for each element of a list.

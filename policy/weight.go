@@ -1,5 +1,7 @@
 package policy
 
+import "sluice/internal/filter/tally"
+
 // A Weight holds what Under needs, besides the score, to return the action that other thresholds
 // would have led to. Shadow mode, soft mode and a missing quarantine do not change its actions.
 type Weight struct {
@@ -26,10 +28,10 @@ func (w Weight) Under(t Thresholds, score float64) Action {
 		return *p
 	}
 	all := thresholds{tag: value(t.Tag), quarantine: value(t.Quarantine), reject: value(t.Reject)}
-	return w.under(all.times(w.Sensitivity), grains(score))
+	return w.under(all.times(w.Sensitivity), tally.ToGrains(score))
 }
 
-func (w Weight) under(t thresholds, score int64) Action {
+func (w Weight) under(t thresholds, score tally.Grains) Action {
 	if asked, _ := t.reached(score); asked.Over(w.Least) && !w.Exempt {
 		return asked
 	}
@@ -38,9 +40,9 @@ func (w Weight) under(t thresholds, score int64) Action {
 
 // weight returns the Weight for the two verdicts of judge.begin.
 func (j judge) weight(would, real *verdict, sensitivity float64) Weight {
-	w := Weight{Least: would.least, Exempt: would.trusted || j.released, Sensitivity: sensitivity, Withheld: float64(real.withheld) / grainsPerPoint}
-	w.Action = w.under(j.thresholds, would.score)
+	w := Weight{Least: would.least, Exempt: would.trusted || j.released, Sensitivity: sensitivity, Withheld: real.total.Withheld.Points()}
+	w.Action = w.under(j.thresholds, would.total.Score)
 	reject := thresholdGrains(j.thresholds.reject)
-	w.Sure = !w.Exempt && real.score < reject && real.score+real.withheld >= reject && reject > 0
+	w.Sure = !w.Exempt && real.total.Score < reject && real.total.Score+real.total.Withheld >= reject && reject > 0
 	return w
 }

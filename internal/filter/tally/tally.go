@@ -1,0 +1,231 @@
+// Package tally says what each finding counts, and why. Modules only publish what they saw, with their rules' points.
+//
+//	findings --> Sieve.Sift: excuses, common causes, caps --> Count: settings, other filters, reports, models --> score
+//
+// Package filter sifts, as those steps are the same for all recipients, and the models read their result. Package policy
+// counts, with each recipient's settings. docs/policy.md has the steps in the same order.
+package tally
+
+import "math"
+
+// Grains are thousandths of a point. A sum of floats would depend on the order of findings.
+type Grains int64
+
+// MaxPoints bounds the points of one finding, so that sums do not overflow.
+const MaxPoints = 1e6
+
+const (
+	point  Grains = 1000
+	margin        = point / 10 // by which a score stays below a threshold that it must not reach
+	sure          = 7 * point  // a model that gives so much has shown how seldom it is wrong, and may tag alone
+)
+
+// ToGrains converts points; NaN is 0.
+func ToGrains(points float64) Grains {
+	if math.IsNaN(points) {
+		return 0
+	}
+	return Grains(math.Round(min(max(points, -MaxPoints), MaxPoints) * float64(point)))
+}
+
+// Points converts g.
+func (g Grains) Points() float64 { return float64(g) / float64(point) }
+
+// A Line is what one finding counts.
+type Line struct {
+	Given, Counted   Grains
+	Why              Why    // the last step that has changed Counted
+	Leeway, Withheld Grains // as in policy.Finding
+	Source           Source
+	Set              Grains // the operator's score for the rule, if IsSet
+	IsSet            bool
+}
+
+// A Source is who has given a finding's points.
+type Source uint8
+
+// The sources. The last two guess: see policy.Finding.Mild.
+const (
+	Other Source = iota
+	ContentRule
+	Engine // another filter, which counts the same facts as our content rules
+	FileModel
+	SiteModel
+	OtherModel
+)
+
+func (l *Line) isGuess() bool { return l.Source >= SiteModel }
+
+func (l *Line) count(n Grains, why Why) {
+	if n != l.Counted {
+		l.Counted, l.Why = n, why
+	}
+}
+
+// A Sieve applies the rules' Terms to the findings of one message, in their order.
+type Sieve struct{ actual, unreported spent }
+
+// Sift returns the line of the next finding. What it counts only because the sender was reported is its leeway.
+func (s *Sieve) Sift(points float64, t Terms, e Excuses) Line {
+	l := s.actual.applyTerms(ToGrains(points), t, e.Actual)
+	l.Leeway = l.Counted - s.unreported.applyTerms(l.Given, t, e.Unreported).Counted
+	return l
+}
+
+// spent is what earlier findings have used up.
+type spent struct {
+	causes        Cause
+	layout, signs Grains
+}
+
+func (s *spent) applyTerms(given Grains, t Terms, holds Excuse) Line {
+	if excuse := t.Unless & holds; excuse != 0 {
+		return Line{Given: given, Why: (excuse | holds&Unchecked).name()}
+	}
+	if s.causes&t.Cause != 0 {
+		return Line{Given: given, Why: SameCause}
+	}
+	s.causes |= t.Cause
+	l := Line{Given: given, Counted: given}
+	if t.Cap == Layout && holds&Believed != 0 {
+		l.count(min(l.Counted, mostForLayout-s.layout), LayoutCap)
+		s.layout += l.Counted
+	}
+	if t.Cap != 0 {
+		l.Withheld = max(0, s.signs+l.Counted-mostForSigns)
+		l.count(l.Counted-l.Withheld, SignsCap)
+		s.signs += l.Counted
+	}
+	return l
+}
+
+// Thresholds are a recipient's; 0 is never reached.
+type Thresholds struct{ Tag, Quarantine, Reject Grains }
+
+// A Total is the result of Count.
+type Total struct {
+	Score    Grains // the sum of the lines
+	Withheld Grains // how much more it would be without the limits that only prevent harm
+	Top      int    // the line that weighs most; -1: none has points
+}
+
+// Count applies the remaining steps to sifted lines, in place. No step raises the score if a line has fewer points.
+func Count(lines []Line, at Thresholds) Total {
+	top, most := -1, Grains(0)
+	for i := range lines {
+		l := &lines[i]
+		if l.applySetting(); l.Counted > most && !l.isGuess() {
+			top, most = i, l.Counted
+		}
+	}
+	firm := sumRules(lines, func(l Line) Grains { return l.Counted - l.Leeway }, false)
+	uncapped := sumRules(lines, func(l Line) Grains { return l.Counted + l.Withheld }, false)
+	score := sumRules(lines, func(l Line) Grains { return l.Counted }, true)
+	score = limitReports(lines, score, firm, at.Reject)
+	if i := chooseModel(lines); i >= 0 {
+		uncapped += lines[i].Counted
+		lines[i].limitModel(score, at)
+		if score += lines[i].Counted; lines[i].Counted > most {
+			top = i
+		}
+	}
+	return Total{score, uncapped - score, top}
+}
+
+// applySetting lets the operator's score count. Up to the rule's own it is one more cap. With a higher one he may mean the
+// rule to stop mail, so that counts in full.
+func (l *Line) applySetting() {
+	switch {
+	case !l.IsSet:
+	case l.Why == Repeated:
+		l.Counted = 0
+	case l.Set > l.Given:
+		l.Leeway, l.Withheld = max(0, l.Leeway-max(0, l.Counted)), 0
+		l.count(l.Set, Set)
+	default:
+		firm, uncapped := min(l.Set, l.Counted-l.Leeway), min(l.Set, l.Counted+l.Withheld)
+		l.count(min(l.Set, l.Counted), Set)
+		l.Leeway, l.Withheld = l.Counted-firm, uncapped-l.Counted
+	}
+}
+
+// sumRules adds up a value of the lines that are no guesses. Another filter adds only what it has beyond our content rules.
+// If final is set, that becomes what its line counts.
+func sumRules(lines []Line, value func(Line) Grains, final bool) Grains {
+	var sum [OtherModel + 1]Grains
+	for i := range lines {
+		sum[lines[i].Source] += value(lines[i])
+	}
+	for i := range lines {
+		if l := &lines[i]; l.Source == Engine {
+			surplus := Grains(0)
+			if value(*l) > 0 {
+				surplus = max(0, value(*l)-sum[ContentRule])
+			}
+			if sum[ContentRule] += surplus; final {
+				l.count(surplus, Surplus)
+			}
+		}
+	}
+	return sum[Other] + sum[ContentRule] + sum[FileModel]
+}
+
+// limitReports keeps the score below rejection, unless it gets there without leeway, and returns it.
+func limitReports(lines []Line, score, firm, reject Grains) Grains {
+	for i := 0; i < len(lines) && reject > 0 && firm < reject; i++ {
+		l := &lines[i]
+		if excess := min(l.Leeway, score-max(firm, reject-margin)); excess > 0 && !l.isGuess() {
+			l.count(l.Counted-excess, Reported)
+			score -= excess
+		}
+	}
+	return score
+}
+
+// chooseModel leaves points to one guess, and returns its line, or -1. Models read the same text, so the highest counts, unless
+// the site's own speaks for the message.
+func chooseModel(lines []Line) int {
+	site, other, fromFile := -1, -1, Grains(0)
+	for i, l := range lines {
+		switch {
+		case l.Source == FileModel:
+			fromFile += l.Counted
+		case l.Source == SiteModel:
+			site = i
+		case l.Source == OtherModel && (other < 0 || l.Counted > lines[other].Counted):
+			other = i
+		}
+	}
+	if other >= 0 && lines[other].Counted > 0 {
+		if fromFile < 0 {
+			fromFile = lines[other].Counted
+		}
+		lines[other].count(max(0, lines[other].Counted-fromFile), OneModel)
+	}
+	if site < 0 || other >= 0 && lines[site].Counted >= 0 && lines[other].Counted > lines[site].Counted {
+		site = other
+	}
+	for i := range lines {
+		if lines[i].isGuess() && i != site {
+			lines[i].count(0, OneModel)
+		}
+	}
+	return site
+}
+
+// limitModel lets a guess neither get a message rejected, nor stop one against which the rules have nothing. If the
+// operator has set its score, he may mean it to stop mail alone.
+func (l *Line) limitModel(rules Grains, at Thresholds) {
+	stayBelow := func(threshold Grains, why Why) {
+		if threshold > 0 {
+			l.count(min(l.Counted, max(0, threshold-margin-rules)), why)
+		}
+	}
+	stayBelow(at.Reject, ModelCap)
+	if rules <= 0 && !l.IsSet {
+		stayBelow(at.Quarantine, ModelAlone)
+		if l.Given < sure {
+			stayBelow(at.Tag, ModelAlone)
+		}
+	}
+}
