@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"sluice/internal/filter/tally"
 	"sluice/policy"
 )
 
@@ -37,7 +38,8 @@ type board struct {
 // A note is a finding with the recipient that it is about.
 type note struct {
 	policy.Finding
-	to int // the one recipient it is about, counted from 1; 0: all
+	to    int // the one recipient it is about, counted from 1; 0: all
+	terms tally.Terms
 }
 
 type subscription struct {
@@ -117,16 +119,30 @@ func (b *board) seal() {
 	b.mu.Unlock()
 }
 
-// eachNote calls f for each finding, in chain order. f must not publish.
-func (b *board) eachNote(f func(note)) {
+// eachNote calls f for each finding that applies, in chain order. f must not publish.
+func (b *board) eachNote(f func(note)) { b.sift(true, f) }
+
+// sift calls f for the findings that apply, or for the others, with the points that their rules' terms leave them.
+func (b *board) sift(applying bool, f func(note)) {
 	if b == nil {
 		return
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	var sieve tally.Sieve
+	var line tally.Line
 	for i := range b.channels {
-		if said := b.channels[i].said; said != nil {
-			for _, n := range said.notes {
+		ch := &b.channels[i]
+		for k := 0; ch.said != nil && k < len(ch.said.notes); k++ {
+			n, applies := ch.said.notes[k], true
+			if n.terms != (tally.Terms{}) {
+				if n.to == 0 || k == 0 || ch.said.notes[k-1].Rule != n.Rule { // else it is the same fact, for a further recipient
+					line = sieve.Sift(n.Score, n.terms, ch.excuses)
+				}
+				n.Score, n.Leeway, n.Withheld = line.Counted.Points(), line.Leeway.Points(), line.Withheld.Points()
+				n.Note, applies = line.Note(), line.Applies()
+			}
+			if applies == applying {
 				f(n)
 			}
 		}

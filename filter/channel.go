@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/internal/filter/catalog"
+	"sluice/internal/filter/tally"
 	"sluice/policy"
 )
 
@@ -40,7 +42,8 @@ type Channel struct {
 	// Guarded by board.mu.
 	users   int32 // the run, its task, and running callbacks: at 0 the scanner is closed
 	said    *said // nil: nothing
-	awaited bool  // its task is awaited
+	excuses tally.Excuses
+	awaited bool // its task is awaited
 
 	// Set by the session's goroutine before other goroutines can see them.
 	finished bool // Finish was called without a task
@@ -102,7 +105,7 @@ func (ch *Channel) publish(f policy.Finding, to int) {
 	flood := len(said.notes) >= maxFindings
 	accepted := ch.open() && !flood
 	if accepted {
-		said.notes = append(said.notes, note{f, to})
+		said.notes = append(said.notes, note{f, to, catalog.Find(f.Rule).Terms()})
 	}
 	b.mu.Unlock()
 	if !accepted {
@@ -110,6 +113,18 @@ func (ch *Channel) publish(f policy.Finding, to int) {
 	}
 	if flood {
 		ch.fail(flooded)
+	}
+}
+
+// Excuse replaces the excuses that hold for all of ch's findings. Only built-in rules have any.
+func (ch *Channel) Excuse(e tally.Excuses) {
+	if ch == nil {
+		return
+	}
+	ch.board.mu.Lock()
+	defer ch.board.mu.Unlock()
+	if ch.open() {
+		ch.excuses = e
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"sluice/internal/filter/catalog"
+	"sluice/internal/filter/tally"
 	"sluice/policy"
 	"sluice/stream/mime"
 	"sluice/stream/unpack"
@@ -127,8 +128,13 @@ func (b *body) note(f policy.Finding, slight bool) {
 		if r.Force != policy.Deliver {
 			f.Force, f.Class = r.Force, policy.Plain // the rule says by itself what is done
 		}
-		if !scored {
+		switch {
+		case !scored:
 			f.Score = r.Score
+		case times > 0:
+			f.Note = tally.Note{Given: r.Score, Why: tally.Repeated}
+		default:
+			f.Note = tally.Note{Given: r.Score, Why: tally.Harmless}
 		}
 	}
 	b.channel.Publish(f)

@@ -256,6 +256,16 @@ func (r *Run) Waits() bool { return r.content != nil }
 // what was found in the content. AboutRecipients is not included.
 func (r *Run) Findings() []policy.Finding { return r.content.findings(r.Early()) }
 
+// Excused returns the findings about the whole message that do not apply, for explanations. Each has the reason in its Note.
+func (r *Run) Excused() (found []policy.Finding) {
+	r.content.sift(false, func(n note) {
+		if n.to == 0 {
+			found = append(found, n.Finding)
+		}
+	})
+	return found
+}
+
 // AboutRecipients returns what content modules found about single recipients, by their indexes in
 // the argument of Open. It is not part of Findings.
 func (r *Run) AboutRecipients() (found map[int][]policy.Finding) {

@@ -11,6 +11,7 @@ import (
 	"sluice/filter"
 	"sluice/internal/cluster/deadline"
 	"sluice/internal/cluster/stack"
+	"sluice/internal/filter/tally"
 	"sluice/policy"
 )
 
@@ -132,7 +133,7 @@ func (m *Module) score(ctx context.Context, asked []question, before func() []su
 			if stronger(b.score, q.score) == b.score {
 				continue
 			}
-			f.Score -= b.score
+			f.Score, f.Note = q.score-b.score, tally.Note{Given: q.score, Why: tally.Repeated}
 		}
 		if f.Score >= 0 {
 			f.Text = words[q.kind]

@@ -2,10 +2,12 @@ package dnsbl
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 
 	"sluice/filter"
 	"sluice/internal/filter/sender"
+	"sluice/internal/filter/tally"
 	"sluice/policy"
 	"sluice/stream/mime"
 )
@@ -64,7 +66,9 @@ func (s *scanner) Preview(ctx context.Context) {
 			if f.Score >= room {
 				f.Force, f.Class = policy.Tag, policy.Sender // whatever speaks for the message
 			}
-			f.Score = min(f.Score, room)
+			if f.Score > room {
+				f.Score, f.Note = room, cmp.Or(f.Note, tally.Note{Given: f.Score, Why: tally.RelayCap})
+			}
 			room -= f.Score
 		}
 		f.Detail += " behind a relay"

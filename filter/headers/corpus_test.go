@@ -19,8 +19,8 @@ func TestCorpus(t *testing.T) {
 	if root == "" {
 		t.Skip("corpora: SLUICE_SPAMASSASSIN is not set")
 	}
-	ham, spam := &tally{hits: map[string]int{}}, &tally{hits: map[string]int{}}
-	for folder, into := range map[string]*tally{"easy-ham-1": ham, "easy-ham-2": ham, "hard-ham-1": ham, "spam-1": spam, "spam-2": spam} {
+	ham, spam := &ruleCount{hits: map[string]int{}}, &ruleCount{hits: map[string]int{}}
+	for folder, into := range map[string]*ruleCount{"easy-ham-1": ham, "easy-ham-2": ham, "hard-ham-1": ham, "spam-1": spam, "spam-2": spam} {
 		into.readAll(t, filepath.Join(root, folder))
 	}
 	if ham.messages < 3900 || spam.messages < 1500 {
@@ -53,17 +53,19 @@ func TestCorpus(t *testing.T) {
 	}
 }
 
-// A tally counts the findings in some messages.
-type tally struct {
+// A ruleCount counts the findings in some messages.
+type ruleCount struct {
 	messages int
 	hits     map[string]int
 	scores   []float64
 	files    map[string][]string
 }
 
-func (c *tally) share(rule string) float64 { return 100 * float64(c.hits[rule]) / float64(c.messages) }
+func (c *ruleCount) share(rule string) float64 {
+	return 100 * float64(c.hits[rule]) / float64(c.messages)
+}
 
-func (c *tally) above(limit float64) float64 {
+func (c *ruleCount) above(limit float64) float64 {
 	n := 0
 	for _, s := range c.scores {
 		if s >= limit {
@@ -73,7 +75,7 @@ func (c *tally) above(limit float64) float64 {
 	return 100 * float64(n) / float64(c.messages)
 }
 
-func (c *tally) readAll(t *testing.T, folder string) {
+func (c *ruleCount) readAll(t *testing.T, folder string) {
 	files, err := filepath.Glob(filepath.Join(folder, "*.txt"))
 	if err != nil {
 		t.Fatal(err)

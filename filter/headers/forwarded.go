@@ -6,9 +6,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
-	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/dnsname"
-	"sluice/policy"
 )
 
 // QUIRK: a forwarder sends from its own address, and moves the author's into the name and into Reply-To. Phishing does
@@ -69,23 +67,8 @@ func (m *message) isCertified() bool {
 	return bytes.EqualFold(m.from.Local, []byte("posta-certificata")) && bytes.EqualFold(bytes.Trim(m.author, `"`), []byte("Per conto di: "+m.replyTo.address()))
 }
 
-// holdBack reports whether a finding must wait for the message's links, and then keeps it.
-func (s *scanner) holdBack(f policy.Finding) bool {
-	waits := (s.named != "" || s.alias != "") && catalog.Find(f.Rule).Has(catalog.AboutName)
-	if waits {
-		s.held = append(s.held, f)
-	}
-	return waits
-}
-
-// judgeForwarding publishes the findings that were held back, unless there are links and all lead to the named author.
-func (s *scanner) judgeForwarding() {
+// isForwarded reports whether there are links, and all lead to the author whom a forwarder names.
+func (s *scanner) isForwarded() bool {
 	target := s.traits.OnlyTarget()
-	s.traits.Forwarded = target != "" && (target == s.named || hasDomain(s.alias, target) && s.message.mayBeAuthor(target))
-	if s.traits.Forwarded {
-		return
-	}
-	for _, f := range s.held {
-		s.traits.Publish(s.channel, f)
-	}
+	return target != "" && (target == s.named || hasDomain(s.alias, target) && s.message.mayBeAuthor(target))
 }

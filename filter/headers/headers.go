@@ -3,7 +3,7 @@
 //
 //	Field --> message: counts, and the values some rules need
 //	   end of the header --> headerRules, traitRules --> findings
-//	   end of the message --> bodyRules, templateRules --> findings
+//	   end of the message --> bodyRules --> findings
 //
 // Each rule is one row of a table in rules.go or traits.go, with a function that checks the
 // message. No rule refuses mail by itself, as honest programs break some of them too. Package
@@ -12,6 +12,7 @@ package headers
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"strings"
 	"sync"
@@ -20,7 +21,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/internal/traits"
 	"sluice/filter/sites"
-	"sluice/policy"
+	"sluice/internal/filter/tally"
 	"sluice/stream/mime"
 )
 
@@ -33,8 +34,8 @@ type Module struct {
 	Now func() time.Time
 	// Sites are the known companies and hosts. Nil: sites.Default.
 	Sites *sites.List
-	// Authenticates reports that the chain has the module of package auth. Then the traits of
-	// templates are published when that has finished, and count in full unless From is authenticated.
+	// Authenticates reports that the chain has the module of package auth. Then findings that
+	// it could excuse apply only when it has finished.
 	Authenticates bool
 }
 
@@ -51,6 +52,7 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 		s.message.sites = sites.Default()
 	}
 	filter.Links.Subscribe(ch, func(filter.Link) { s.message.linked = true })
+	s.traits.Follow(ch, s.excuse)
 	return s
 }
 
@@ -70,9 +72,9 @@ type scanner struct {
 	message  message
 	judged   bool // the header was checked
 	traits   *traits.Sum
-	named    string           // see findNamedAuthor
-	alias    string           // see findAlias
-	held     []policy.Finding // see holdBack
+	named    string // see findNamedAuthor
+	alias    string // see findAlias
+	ended    bool
 }
 
 func (s *scanner) Write([]byte) {}
@@ -114,75 +116,42 @@ func (s *scanner) judgeHeader() {
 		now = s.now
 	}
 	s.message.read(now())
+	s.message.findBrands()
 	s.named, s.alias = s.message.findNamedAuthor(), s.message.findAlias()
-	for i := range headerRules {
-		if f, hit := headerRules[i].judge(&s.message); hit && s.message.excused {
-			s.putOff(f)
-		} else if hit && !s.holdBack(f) {
-			s.channel.Publish(f)
-		}
-	}
-	s.judgeTraits(traitRules)
 	m := &s.message
 	s.traits.Concealed = m.isBlind() || !m.isPosted() && m.leadsAway()
 	// QUIRK: a helpdesk answers a web form with "Re:" and the ticket's number.
 	s.traits.ClaimsReply = m.claimsReply() && !m.isPosted() && !bytes.ContainsAny(m.subject, "[#")
 	s.traits.Unrelated = m.hasUnrelatedName()
 	s.traits.Personal = s.traits.Unrelated && m.isPersonal()
-	s.traits.Brand, s.traits.ClaimsOwn = m.findBrand(), m.namesRecipientsDomain()
-	if !m.mayInvite() {
-		s.judgeRecipients()
-	}
+	s.traits.Brand, s.traits.ClaimsOwn = cmp.Or(m.brandInName, m.brandInSubject), m.namesRecipientsDomain()
+	s.excuse()
+	s.judgeRules(headerRules)
+	s.judgeRules(traitRules)
+	s.judgeRecipients()
 }
 
-// putOff publishes a trait that lists have for good reasons, if nobody answers for the fields of the list.
-func (s *scanner) putOff(f policy.Finding) {
-	ch, sum := s.channel, s.traits
-	sum.WhenChecked(func(p traits.Proof) {
-		if !p.BelievesList() {
-			sum.Publish(ch, traits.Forfeit(f, p.Unreported().BelievesList()))
-		}
-	})
-}
-
-// publishUnless publishes a trait that a firm's mail may have, as when a shop names its carrier.
-func (s *scanner) publishUnless(f policy.Finding, isHonest func(traits.Proof) bool) {
-	ch, sum := s.channel, s.traits
-	sum.WhenPlaced(func(p traits.Proof) {
-		if !isHonest(p) {
-			sum.Publish(ch, f)
-		}
-	})
-}
-
-// judgeTraits publishes the findings of some rules. They count towards the limit for traits.
-func (s *scanner) judgeTraits(rules []rule) {
+func (s *scanner) judgeRules(rules []rule) {
 	for i := range rules {
-		if f, hit := rules[i].judge(&s.message); hit && s.message.excused {
-			s.putOff(f)
-		} else if hit && f.Rule == brandInSubject.Name {
-			s.publishUnless(f, s.traits.IsNotice)
-		} else if !hit || s.holdBack(f) {
-			continue
-		} else if f.Rule == brandInName.Name && traits.HasMeetings(f.Detail) && !s.message.fromIs(sites.Hosting|sites.Cheap) {
-			s.publishUnless(f, s.traits.Invites)
-		} else {
-			s.traits.Publish(s.channel, f)
+		if detail, hit := rules[i].find(&s.message); hit {
+			f := rules[i].Finding(nil)
+			f.Detail = detail
+			s.channel.Publish(f)
 		}
 	}
 }
 
-// judgeTemplate publishes the findings of templateRules, when it is known whether From is
-// authenticated.
-func (s *scanner) judgeTemplate() {
-	for i := range templateRules {
-		if f, hit := templateRules[i].judge(&s.message); hit && s.message.excused {
-			s.putOff(f)
-		} else if hit {
-			ch, sum, f := s.channel, s.traits, f // only this copy is allocated
-			sum.WhenChecked(func(p traits.Proof) { sum.PublishTemplate(ch, f, p) })
-		}
-	}
+// excuse says which excuses hold by now. One holds until it is refuted, so that no early verdict is too severe.
+func (s *scanner) excuse() {
+	m, sum := &s.message, s.traits
+	list := tally.Posted.If(m.isPosted()) | tally.Bulk.If(m.listed)
+	sum.Excuse(s.channel, sum.Proof(), list, func(p traits.Proof) tally.Excuse {
+		notice := p.IsOpen() || sum.IsNotice(p)
+		return list.If(p.BelievesList()) | tally.Notice.If(notice) | tally.OwnNotice.If(p.IsOpen() || notice && sum.Brand == "") |
+			tally.Forwarded.If(sum.Forwarded || !s.ended && (s.named != "" || s.alias != "")) |
+			tally.Invitation.If(m.mayInvite() && (m.calendar || !s.ended)) |
+			tally.Meeting.If(traits.HasMeetings(sum.Brand) && !m.fromIs(sites.Hosting|sites.Cheap) && (p.IsOpen() || sum.Invites(p)))
+	})
 }
 
 // judgeRecipients publishes a finding for each recipient whose address is in the subject or in the
@@ -192,24 +161,9 @@ func (s *scanner) judgeRecipients() {
 	if bytes.IndexByte(m.subject, '@') < 0 && bytes.IndexByte(m.author, '@') < 0 {
 		return
 	}
-	f := calledByAddress.Finding(nil)
 	sender, subject, author := strings.ToLower(m.from.address()), bytes.ToLower(m.subject), bytes.ToLower(m.author)
-	ch, sum, envelope, to := s.channel, s.traits, m.envelope, m.to.address()
-	fits := func(address string) bool {
+	s.channel.PublishFor(m.envelope, m.to.address(), calledByAddress.Finding(nil), func(address string) bool {
 		return address != sender && (bytes.Contains(subject, []byte(address)) || bytes.Contains(author, []byte(address)))
-	}
-	if !m.listed {
-		sum.WhenPlaced(func(p traits.Proof) {
-			if sum.Brand != "" || !sum.IsNotice(p) { // a site names the account that it writes about
-				sum.PublishFor(ch, envelope, to, f, fits)
-			}
-		})
-		return
-	}
-	sum.WhenChecked(func(p traits.Proof) {
-		if !p.BelievesList() {
-			sum.PublishFor(ch, envelope, to, traits.Forfeit(f, p.Unreported().BelievesList()), fits)
-		}
 	})
 }
 
@@ -219,18 +173,15 @@ func (*scanner) IsReady() bool { return true }
 // Finish applies the rules that need the whole message.
 func (s *scanner) Finish(context.Context) error {
 	s.judgeHeader()
-	if m := &s.message; m.mayInvite() && !m.calendar {
-		s.judgeRecipients()
-	}
-	s.judgeForwarding()
-	s.judgeTraits(bodyRules)
-	s.judgeTemplate()
+	s.traits.Forwarded, s.ended = s.isForwarded(), true
+	s.excuse()
+	s.judgeRules(bodyRules)
 	return nil
 }
 
 func (s *scanner) Close() {
 	s.channel, s.now, s.judged, s.traits = nil, nil, false, nil
-	s.named, s.alias, s.held = "", "", nil
+	s.named, s.alias, s.ended = "", "", false
 	s.message.reset()
 	scanners.Put(s)
 }

@@ -286,7 +286,7 @@ func TestBodyRules(t *testing.T) {
 			}
 		}
 		var got []string
-		for _, r := range slices.Concat(bodyRules, templateRules) {
+		for _, r := range bodyRules {
 			if _, hit := r.find(&m); hit {
 				got = append(got, r.Name)
 			}

@@ -27,8 +27,8 @@ type message struct {
 	from, replyTo, to mailbox
 	author            []byte // all names in From, decoded
 	domain            string // in From, in lower case
-	found             cause  // causes of the traits that were found
-	excused           bool   // the rule that is being checked does not apply if the fields of a list are believed
+	brandInName       string // see findBrands
+	brandInSubject    string
 	subject           []byte // decoded
 	now               time.Time
 	date              moment

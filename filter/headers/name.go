@@ -84,16 +84,13 @@ func (m *message) findDisguisedBrand() string {
 	return m.sites.Claimed(digitsAsLetters.Replace(string(name)), m.domain)
 }
 
-// findBrand returns the brand that traitRules have found, or "".
-func (m *message) findBrand() string {
-	if m.found&aboutBrand == 0 {
-		return ""
+// findBrands notes the brand by whose name the message goes, in From or else in the subject.
+func (m *message) findBrands() {
+	if brand, hit := m.claims(); hit {
+		m.brandInName = brand
+	} else if brand, hit := m.findBrandInSubject(); hit {
+		m.brandInSubject = brand
 	}
-	brand, hit := m.claims()
-	if !hit {
-		brand, _ = m.findBrandInSubject()
-	}
-	return brand
 }
 
 // findBrandInSubject returns the brand that a Japanese subject names, unless the domain in From is a brand's. Companies

@@ -9,7 +9,6 @@ import (
 	"sluice/filter/sites"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/dnsname"
-	"sluice/policy"
 )
 
 // A rule is a row of catalog.Headers with its test. find reports whether a message breaks the rule, with a detail that
@@ -20,17 +19,6 @@ type rule struct {
 }
 
 func named(name string) filter.Rule { return catalog.Get[filter.Rule](name) }
-
-// judge returns the rule's finding about a message, if there is one.
-func (r *rule) judge(m *message) (f policy.Finding, hit bool) {
-	m.excused = false
-	detail, hit := r.find(m)
-	if hit {
-		f = r.Finding(nil)
-		f.Detail = detail
-	}
-	return f, hit
-}
 
 // Limits for honest mail.
 const (
@@ -60,15 +48,15 @@ var headerRules = []rule{
 
 	// The sender.
 	{named("headers.from_malformed"), is(func(m *message) bool { return len(m.from.Domain) > 0 && !m.from.wellFormed() })},
-	{named("headers.from_address"), unless((*message).isPosted, func(m *message) bool { return m.showsOther(true) && !m.namesReplyAddress() })},
-	{named("headers.from_domain"), unless((*message).isPosted, func(m *message) bool { return m.showsOther(false) })},
+	{named("headers.from_address"), is(func(m *message) bool { return m.showsOther(true) && !m.namesReplyAddress() })},
+	{named("headers.from_domain"), is(func(m *message) bool { return m.showsOther(false) })},
 	{named("headers.from_disguise"),
 		func(m *message) (string, bool) {
 			d := max(m.authorWriting.disguise, disguiseOf(m.from.Local), disguiseOf(m.from.Domain))
 			return disguiseWords[d], d != plainText
 		}},
 	{named("headers.from_base64"), is(func(m *message) bool { return needlessWord(m.from.Name, m.authorWriting) })},
-	{named("headers.reply_freemail"), unless((*message).isPosted, (*message).divertsToFreemail)},
+	{named("headers.reply_freemail"), is((*message).divertsToFreemail)},
 	{named("headers.reply_other"),
 		is(func(m *message) bool {
 			return len(m.replyTo.Domain) > 0 && len(m.from.Domain) > 0 && !sameOwner(m.replyTo.Domain, m.from.Domain)
@@ -77,8 +65,7 @@ var headerRules = []rule{
 
 	// The recipients.
 	{named("headers.to_undisclosed"), is(func(m *message) bool { return m.count[to]+m.count[cc] > 0 && m.isBlind() && !m.isFreeBlind() })},
-	{named("headers.to_is_from"),
-		unless((*message).isPosted, func(m *message) bool { return sameAddress(&m.to, &m.from) && m.to.wellFormed() && !m.isForm() })},
+	{named("headers.to_is_from"), is(func(m *message) bool { return sameAddress(&m.to, &m.from) && m.to.wellFormed() && !m.isForm() })},
 	{named("headers.to_malformed"),
 		// QUIRK: a computer writes to itself by the short name it has: root@web1.
 		is(func(m *message) bool {
@@ -100,8 +87,7 @@ var headerRules = []rule{
 		}},
 	{named("headers.subject_base64"), is(func(m *message) bool { return needlessWord(m.value[subject], m.subjectWriting) })},
 	{named("headers.subject_gap"), is(func(m *message) bool { return gapped(m.value[subject]) })},
-	{named("headers.subject_reply"),
-		unless((*message).isPosted, (*message).claimsReply)},
+	{named("headers.subject_reply"), is((*message).claimsReply)},
 
 	// The program that wrote the message.
 	{named("headers.message_id_malformed"), is(func(m *message) bool { return m.count[messageID] > 0 && !messageIDForm(m.value[messageID]) })},
@@ -114,27 +100,21 @@ var headerRules = []rule{
 	{named("headers.received_forged"), is(func(m *message) bool { return m.ours })},
 }
 
-// bodyRules are checked when the message has ended. Their scores count towards the limit for
-// traits.
+// bodyRules are checked when the message has ended.
 var bodyRules = []rule{
 	{named("headers.empty"), is(func(m *message) bool { return m.blank && !m.file })},
 	{named("headers.page_type"), is(func(m *message) bool { return m.isPage() && m.oddType })},
-	{named("headers.reply_only"),
-		unless((*message).isPosted, func(m *message) bool {
-			return !m.linked && !m.calendar && m.leadsAway() && !m.repliesToFreemail() && (!m.isBlind() || m.fromIs(sites.Mailbox))
-		})},
+	{named("headers.reply_only"), is(func(m *message) bool {
+		return !m.linked && !m.calendar && m.leadsAway() && !m.repliesToFreemail() && (!m.isBlind() || m.fromIs(sites.Mailbox))
+	})},
 	{named("headers.base64_text"), is(func(m *message) bool { return m.base64 && !m.needed })},
-}
-
-// templateRules are the traits that ordinary templates have. They are checked last.
-var templateRules = []rule{
-	{named("headers.html_only"), unless((*message).canLeave, func(m *message) bool { return m.isPage() && m.linked })},
+	{named("headers.html_only"), is(func(m *message) bool { return m.isPage() && m.linked })},
 	{named("headers.lone_page"), is(func(m *message) bool { return m.isPage() && m.multipart })},
 }
 
 // Rules of the module.
 var Rules = func() (all filter.Rules) {
-	for _, table := range [][]rule{headerRules, traitRules, bodyRules, templateRules} {
+	for _, table := range [][]rule{headerRules, traitRules, bodyRules} {
 		for i := range table {
 			all = append(all, table[i].Rule)
 		}

@@ -19,56 +19,38 @@ import (
 // often than good mail, and less for rules that often match together. README.md has the rates. Of
 // several rules with the same cause only the first counts.
 var traitRules = []rule{
-	{brandInName, single(aboutBrand, (*message).claims)},
-	{brandInSubject, single(aboutBrand, (*message).findBrandInSubject)},
-	{named("headers.from_hosting"), single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Hosting) }))},
-	{named("headers.from_cheap"), single(aboutDomain, is(func(m *message) bool { return m.fromIs(sites.Cheap) }))},
-	{named("headers.from_random"), single(aboutDomain, is(func(m *message) bool { return traits.IsRandom(m.domain) }))},
-	{named("headers.from_numbered"), single(aboutDomain, is(func(m *message) bool { return isNumbered(m.from.Local, m.domain) }))},
-	{named("headers.mailer_bulk"), single(aboutProgram, findBulkProgram)},
-	{named("headers.mailer_odd"), single(aboutProgram, unless((*message).fromList, (*message).hasOddProgram))},
+	{named("headers.from_brand"), func(m *message) (string, bool) { return m.brandInName, m.brandInName != "" }},
+	{named("headers.subject_brand"), func(m *message) (string, bool) { return m.brandInSubject, m.brandInSubject != "" }},
+	{named("headers.from_hosting"), is(func(m *message) bool { return m.fromIs(sites.Hosting) })},
+	{named("headers.from_cheap"), is(func(m *message) bool { return m.fromIs(sites.Cheap) })},
+	{named("headers.from_random"), is(func(m *message) bool { return traits.IsRandom(m.domain) })},
+	{named("headers.from_numbered"), is(func(m *message) bool { return isNumbered(m.from.Local, m.domain) })},
+	{named("headers.mailer_bulk"), findBulkProgram},
+	{named("headers.mailer_odd"), is((*message).hasOddProgram)},
 	{named("headers.date_language"),
 		is(func(m *message) bool {
 			return bytes.Contains(m.value[date], []byte("+0800")) && hasKana(m.subject)
 		})},
-	{named("headers.from_stray"), single(aboutWriting, is(func(m *message) bool { return strays(m.value[from], m.author) }))},
-	{named("headers.from_symbols"), single(aboutWriting, is(func(m *message) bool { return hasSymbols(withoutRating(m.author)) }))},
+	{named("headers.from_stray"), is(func(m *message) bool { return strays(m.value[from], m.author) })},
+	{named("headers.from_symbols"), is(func(m *message) bool { return hasSymbols(withoutRating(m.author)) })},
 	{named("headers.8bit"),
-		single(aboutWriting, is(func(m *message) bool { return foreign8bit(m.value[from]) || foreign8bit(m.value[subject]) }))},
-	{named("headers.unencoded"), single(aboutWriting, is(func(m *message) bool { return !ascii(m.value[from]) || !ascii(m.value[subject]) }))},
-	{named("headers.subject_symbols"), single(aboutWriting, unless((*message).canLeave, func(m *message) bool { return hasSymbols(m.subject) }))},
+		is(func(m *message) bool { return foreign8bit(m.value[from]) || foreign8bit(m.value[subject]) })},
+	{named("headers.unencoded"), is(func(m *message) bool { return !ascii(m.value[from]) || !ascii(m.value[subject]) })},
+	{named("headers.subject_symbols"), is(func(m *message) bool { return hasSymbols(m.subject) })},
 	{named("headers.no_message_id"),
 		is(func(m *message) bool {
 			return m.count[from] > 0 && m.count[date] > 0 && (m.count[messageID] == 0 || addedID(m.value[messageID]))
 		})},
 	{named("headers.unsubscribe"), is(func(m *message) bool { return m.count[unsubscribe] > 0 && !m.listed })},
-	{named("headers.free_blind"), unless((*message).fromList, func(m *message) bool { return m.isBlind() && m.fromIs(sites.Mailbox) })},
-	{named("headers.free_reply"),
-		unless((*message).fromList, func(m *message) bool { return m.repliesElsewhere() && m.repliesToFreemail() && m.fromIs(sites.Mailbox) })},
-	{named("headers.blind_reply"),
-		unless((*message).fromList, func(m *message) bool {
-			return m.isBlind() && m.repliesElsewhere() && !m.fromIs(sites.Mailbox) && !sameOwner(m.replyTo.Domain, m.from.Domain)
-		})},
+	{named("headers.free_blind"), is(func(m *message) bool { return m.isBlind() && m.fromIs(sites.Mailbox) })},
+	{named("headers.free_reply"), is(func(m *message) bool { return m.repliesElsewhere() && m.repliesToFreemail() && m.fromIs(sites.Mailbox) })},
+	{named("headers.blind_reply"), is(func(m *message) bool {
+		return m.isBlind() && m.repliesElsewhere() && !m.fromIs(sites.Mailbox) && !sameOwner(m.replyTo.Domain, m.from.Domain)
+	})},
 }
-
-// fromList reports whether the message says that it comes from a mailing list, or that the reader can
-// unsubscribe.
-func (m *message) fromList() bool { return m.listed || m.isPosted() }
 
 // isPosted reports whether the message says that it comes from a mailing list.
 func (m *message) isPosted() bool { return m.count[listID] > 0 }
-
-// canLeave reports whether the message says that the reader can unsubscribe.
-func (m *message) canLeave() bool { return m.listed }
-
-// unless returns a find function for a condition that does not count in mail with the fields of a list,
-// which claim looks for. Anybody can write those, so the finding is only put off: see scanner.putOff.
-func unless(claim, condition func(*message) bool) func(*message) (string, bool) {
-	return is(func(m *message) bool {
-		m.excused = claim(m)
-		return condition(m)
-	})
-}
 
 // isBlind reports whether a message has no address in To and Cc.
 func (m *message) isBlind() bool {
@@ -76,7 +58,9 @@ func (m *message) isBlind() bool {
 }
 
 // isFreeBlind reports whether headers.free_blind applies for certain. Other rules then leave that fact to it.
-func (m *message) isFreeBlind() bool { return m.isBlind() && !m.fromList() && m.fromIs(sites.Mailbox) }
+func (m *message) isFreeBlind() bool {
+	return m.isBlind() && !m.listed && !m.isPosted() && m.fromIs(sites.Mailbox)
+}
 
 // repliesElsewhere reports whether a message has another address in Reply-To than in From.
 func (m *message) repliesElsewhere() bool {
@@ -106,8 +90,6 @@ func hasKana(text []byte) bool {
 	return !ascii(text) && bytes.ContainsFunc(text, func(r rune) bool { return r >= 'ぁ' && r <= 'ヺ' })
 }
 
-var brandInName, brandInSubject = named("headers.from_brand"), named("headers.subject_brand")
-
 // calledByAddress is the only trait that is about single recipients.
 var calledByAddress = named("headers.subject_to")
 
@@ -116,30 +98,6 @@ var calledByAddress = named("headers.subject_to")
 func (m *message) mayInvite() bool {
 	open := bytes.LastIndexByte(m.subject, '(')
 	return open >= 0 && bytes.HasSuffix(m.subject, []byte(")")) && bytes.IndexByte(m.subject[open:], '@') >= 0
-}
-
-// A cause is a common cause of several rules.
-type cause uint8
-
-const (
-	aboutDomain cause = 1 << iota
-	aboutWriting
-	aboutProgram
-	aboutBrand
-)
-
-// single limits find: it no longer matches once another rule with the same cause has matched.
-func single(c cause, find func(*message) (string, bool)) func(*message) (string, bool) {
-	return func(m *message) (string, bool) {
-		if m.found&c != 0 {
-			return "", false
-		}
-		detail, hit := find(m)
-		if hit {
-			m.found |= c
-		}
-		return detail, hit
-	}
 }
 
 // readAuthor reads From: the first address, and all visible text beside addresses.

@@ -8,6 +8,7 @@ import (
 	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
 	"sluice/internal/filter/sender"
+	"sluice/internal/filter/tally"
 )
 
 // Some facts are common in honest mail, but seldom come together there. This file judges those of a message's links
@@ -53,7 +54,7 @@ func (t *traits) isReply() bool { return t.answers && t.quote.found }
 // isThrowaway reports whether the domain in From seems to be made for this mailing. Like a shop's, such a domain passes
 // SPF and links to itself. But a shop writes under its domain's name, and has more to link to.
 func (t *traits) isThrowaway() bool {
-	return t.sum.Unrelated && t.ownLinks.deep && !t.ownLinks.front && !t.ownLinks.others && t.anchors <= fewLinks && !t.inward && !t.isReply()
+	return t.sum.Unrelated && t.ownLinks.deep && !t.ownLinks.front && !t.ownLinks.others && t.anchors <= fewLinks && !t.inward
 }
 
 // writesOpenly reports whether the author is believed, goes by a name that fits his address, and shows to whom he writes
@@ -84,7 +85,7 @@ func (t *traits) countHonestLink(p sums.Proof, away bool) float64 {
 // their own site, so the link is a trait of an ordinary template.
 func (t *traits) isCircular(p sums.Proof) bool {
 	s := t.sum
-	return s.Invites(p) || t.form != nil && p.BelievesAuthor() && !s.Urges && s.Brand == "" && !s.ClaimsOwn && !t.sites.IsService(t.from) && !t.isFalseSurvey()
+	return s.Invites(p) || t.form && p.BelievesAuthor() && !s.Urges && s.Brand == "" && !s.ClaimsOwn && !t.sites.IsService(t.from) && !t.isFalseSurvey()
 }
 
 // leavesBrand reports whether the message goes by a brand's name, and an anchor leads to a site that is not the brand's.
@@ -92,34 +93,45 @@ func (t *traits) leavesBrand() bool {
 	return t.sum.Brand != "" && slices.ContainsFunc(t.targets[:], func(site string) bool { return site != "" && t.sites.Claimed(t.sum.Brand, site) != "" })
 }
 
-// judgePairs publishes the traits that need both the header and the body. away reports that no link leads to the sender's site.
-// phrased is for sender.Description.
-func (t *traits) judgePairs(p sums.Proof, away bool, phrased float64) {
-	throwaway := t.isThrowaway()
-	sender.Described.Publish(t.ch, sender.Description{
-		Clickable: t.clickable, Home: t.home, OwnPicture: t.ownPicture, Throwaway: throwaway, Demand: t.isDemand(), Application: t.isApplication(), Phrased: phrased,
-		Relayed: t.sum.IsRelayedNotice(p),
-	})
-	if throwaway && t.ownLinks.direct && !t.secure {
-		t.publishForStranger(throwawaySite)
-	}
-	if away && t.anchors <= fewLinks && !t.listed && !t.isReply() && (t.sum.ClaimsOwn || t.leavesBrand() && !t.sum.Invites(p)) {
-		t.publishForStranger(borrowedName)
-	}
-	if t.freePicture && t.targets[0] != "" && !t.home && !t.isReply() {
-		t.publishForStranger(freePicture)
-	}
-	if t.sum.ClaimsReply && !t.quote.found && !t.hidesAddress() && !t.isDemand() {
-		t.publishForStranger(falseReply)
-	}
+// findExcuses returns the excuses that hold. People who answer each other may quote anything, and a known sender need not quote.
+func (t *traits) findExcuses(p sums.Proof) tally.Excuse {
+	form := t.hostedForm != nil && t.isCircular(p)
+	return tally.Known.If(p.KnowsAuthor()) | tally.Reply.If(t.isReply() || t.answers && p.KnowsAuthor()) |
+		tally.Bulk.If(t.listed && p.BelievesList()) | tally.Notice.If(len(t.called) > 0 && t.sum.IsNotice(p)) |
+		tally.Invitation.If(t.invites) | tally.Demand.If(t.isDemand()) | tally.Application.If(t.isApplication()) |
+		tally.Form.If(form) | tally.SameLink.If(t.rented && t.writesOpenly(p) && !form) |
+		tally.Calendar.If(t.invites && slices.ContainsFunc(t.targets[:], p.Authenticates)) // such a service cannot sign for its user
 }
 
-// publishForStranger publishes a rule's finding, unless the author turns out to be a known sender.
-func (t *traits) publishForStranger(rule int) {
-	ch, sum := t.ch, t.sum
-	sum.WhenChecked(func(p sums.Proof) {
-		if !p.KnowsAuthor() {
-			sum.Publish(ch, sums.Forfeit(Rules[rule].Finding(nil), p.Unreported().KnowsAuthor()))
-		}
+// judgeSender publishes the findings that depend on who has sent the message, once that and its end are known.
+func (s *scanner) judgeSender() {
+	t, p := &s.traits, s.traits.sum.Proof()
+	if !t.ended || p.IsOpen() {
+		return
+	}
+	if t.sum.Excuse(s.ch, p, tally.Known|tally.Reply|tally.Bulk, t.findExcuses); t.judged {
+		return
+	}
+	t.judged, t.home = true, t.sum.LeadsHome(p)
+	isPicture := s.notes[pictureOnly].state == noted && !t.home && (!t.inward || t.anchors > 0)
+	s.publishIf(isPicture, pictureOnly, s.notes[pictureOnly].part)
+	s.publishIf(t.hostedForm != nil, hosted, t.hostedForm)
+	// Sending services often count clicks without https, so a link elsewhere counts only against an author who is not believed.
+	mayCount := t.hidesAddress() && !t.sum.HasOwnLink(p) && !isPicture && !t.listed
+	s.publishIf(t.anchors > 0 && t.anchors <= fewLinks && !t.secure && !t.onlyQuotesLinks() && (!mayCount || !p.BelievesAuthor()), unencrypted, nil)
+	if len(t.called) > 0 {
+		s.ch.PublishFor(s.envelope, t.to, Rules[calledInLink].Finding(nil), func(address string) bool { return slices.Contains(t.called, address) })
+	}
+	phrased := s.judgeWording(p)
+	away, lone := t.hidesAddress() && !t.home && !isPicture, t.isLone() && !t.isCircular(p)
+	s.publishIf(t.isThrowaway() && t.ownLinks.direct && !t.secure, throwawaySite, nil)
+	s.publishIf(away && t.anchors <= fewLinks && !t.listed && (t.sum.ClaimsOwn || t.leavesBrand() && !t.sum.Invites(p)), borrowedName, nil)
+	s.publishIf(t.freePicture && t.hidesAddress() && !t.home, freePicture, nil)
+	s.publishIf(t.sum.ClaimsReply && !t.quote.found && !t.hidesAddress(), falseReply, nil)
+	s.publishIf(away && lone, lonePage, nil)
+	s.publishIf(away && !lone, elsewhere, nil)
+	sender.Described.Publish(s.ch, sender.Description{
+		Clickable: t.clickable, Home: t.home, OwnPicture: t.ownPicture, Throwaway: t.isThrowaway() && !t.isReply(), Demand: t.isDemand(), Application: t.isApplication(),
+		Phrased: phrased + t.countHonestLink(p, away), Relayed: t.sum.IsRelayedNotice(p),
 	})
 }

@@ -18,8 +18,6 @@ import (
 // Traits are properties of all links of a message together. Honest mail has one now and then,
 // phishing has several at once.
 type traits struct {
-	ch        *filter.Channel
-	envelope  *filter.Envelope
 	sites     *sites.List
 	sum       *sums.Sum
 	from      string   // registered domain in From
@@ -46,15 +44,15 @@ type traits struct {
 	freePicture bool // one is loaded from a service where anybody can put it
 	ownPicture  bool // or from the domain in From
 
-	form       *filter.Part // a link in this part leads to a form
-	hostedForm bool         // and links.hosting waits for who has sent it
+	form       bool         // a link leads to a form
+	hostedForm *filter.Part // has such a link to free hosting or a shortener
 
 	// These are known at the end.
-	home         bool // a link leads to the sender's site
-	rented       bool // one has points for leading to free hosting or a shortener
-	picture      note
-	falseInvoice bool
-	inDocument   ruleSet // the rules that the words of a PDF break
+	home          bool // a link leads to the sender's site
+	rented        bool // one has points for leading to free hosting or a shortener
+	ended, judged bool
+	falseInvoice  bool
+	inDocument    ruleSet // the rules that the words of a PDF break
 
 	inPDF    string // the registered domain to which the links in PDF files lead
 	mixedPDF bool   // they lead to several
@@ -186,7 +184,9 @@ func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
 	k := s.kindOf(h)
 	s.traits.sum.AddTarget(h.name, h.domain, k&(sites.Short|sites.Hosting) != 0)
 	if t := &s.traits; (k != 0 || t.isLetter()) && sums.IsForm(h.name, rest) {
-		t.form, t.hostedForm = at.part, t.hostedForm || k&(sites.Short|sites.Hosting) != 0
+		if t.form = true; k&(sites.Short|sites.Hosting) != 0 {
+			t.hostedForm = at.part
+		}
 		return
 	}
 	if k&sites.Short != 0 {
@@ -260,15 +260,15 @@ func (s *scanner) judgeTraits() {
 	if t.inPDF != "" && !t.mixedPDF && t.inPDF != t.from && !s.isOwn(t.inPDF) && t.anchors == 0 && t.wording.Length() < fewWords {
 		s.note(onlyInPDF, place{}, "")
 	}
-	t.rented = t.hostedForm || s.notes[hosted].state == noted || s.notes[shortened].state == noted
 	// Beside another doubtful link, a form may be a decoy.
-	if t.hostedForm && s.notes[hosted].state|s.notes[madeUp].state|s.notes[shortened].state|s.notes[cheap].state != 0 {
-		s.note(hosted, place{part: t.form}, "")
-		t.form, t.hostedForm = nil, false
+	if t.hostedForm != nil && s.notes[hosted].state|s.notes[madeUp].state|s.notes[shortened].state|s.notes[cheap].state != 0 {
+		s.note(hosted, place{part: t.hostedForm}, "")
+		t.form, t.hostedForm = false, nil
 	}
-	s.publishFirst(hosted, madeUp, shortened, cheap)
-	s.publishFirst(hiddenText)
-	s.publishFirst(onlyInPDF)
+	t.rented = t.hostedForm != nil || s.notes[hosted].state == noted || s.notes[shortened].state == noted
+	for _, r := range [...]int{hosted, madeUp, shortened, cheap, hiddenText, onlyInPDF} {
+		s.publishIf(s.notes[r].state == noted, r, s.notes[r].part)
+	}
 
 	t.wording.Break()
 	if !t.isReply() {
@@ -276,56 +276,12 @@ func (s *scanner) judgeTraits() {
 	}
 	words := &t.wording.Points
 	t.sum.Urges = t.falseInvoice || words[phrases.Threat]+words[phrases.Lure]+words[phrases.Scam]+words[phrases.Callback] >= 2
-	kept := *t // the scanner may have its next message by then
-	kept.ch, kept.envelope, kept.picture, kept.called = s.ch, s.envelope, s.notes[pictureOnly], slices.Clone(t.called)
-	t.sum.WhenPlaced(kept.judge)
+	t.ended = true
+	s.judgeSender()
 }
 
-// publishFirst publishes the first that was noted of some rules with a common cause.
-func (s *scanner) publishFirst(rules ...int) {
-	for _, r := range rules {
-		if n := &s.notes[r]; n.state == noted {
-			s.traits.sum.Publish(s.ch, Rules[r].Finding(n.part))
-			return
-		}
-	}
-}
-
-// judge publishes the findings that depend on whether a link leads to the sender's site.
-func (t *traits) judge(p sums.Proof) {
-	t.home = t.sum.LeadsHome(p)
-	isPicture := t.picture.state == noted && !t.home && (!t.inward || t.anchors > 0)
-	if isPicture {
-		t.sum.Publish(t.ch, Rules[pictureOnly].Finding(t.picture.part))
-	}
-	away := t.targets[0] != "" && !t.home && !isPicture
-	if t.hostedForm && !t.isCircular(p) {
-		t.sum.Publish(t.ch, Rules[hosted].Finding(t.form))
-	}
-	t.judgePairs(p, away, t.judgeWording(p)+t.countHonestLink(p, away))
-	if away {
-		t.sum.WhenChecked(t.judgeTargets)
-	}
-	// Sending services often count clicks without https, so a link elsewhere counts only against an author who is not believed.
-	mayCount := t.targets[0] != "" && !t.sum.HasOwnLink(p) && !isPicture && !t.listed
-	if t.anchors > 0 && t.anchors <= fewLinks && !t.secure && !t.onlyQuotesLinks() && (!mayCount || !p.BelievesAuthor()) {
-		t.sum.Publish(t.ch, Rules[unencrypted].Finding(nil))
-	}
-	if len(t.called) > 0 && !t.invites && !t.sum.IsNotice(p) {
-		t.sum.PublishFor(t.ch, t.envelope, t.to, Rules[calledInLink].Finding(nil), func(address string) bool { return slices.Contains(t.called, address) })
-	}
-}
-
-// judgeTargets publishes that no link leads to the sender's site.
-func (t *traits) judgeTargets(p sums.Proof) {
-	byReport := t.listed && p.Unreported().BelievesList()
-	switch {
-	case t.listed && p.BelievesList():
-	case t.rented && t.writesOpenly(p) && !(t.hostedForm && t.isCircular(p)): // the same link has been counted
-	case t.invites && slices.ContainsFunc(t.targets[:], p.Authenticates): // a calendar service cannot sign for its user
-	case t.isLone() && !t.isCircular(p):
-		t.sum.Publish(t.ch, sums.Forfeit(Rules[lonePage].Finding(nil), byReport))
-	default:
-		t.sum.PublishTemplate(t.ch, sums.Forfeit(Rules[elsewhere].Finding(nil), byReport), p)
+func (s *scanner) publishIf(found bool, rule int, p *filter.Part) {
+	if found {
+		s.ch.Publish(Rules[rule].Finding(p))
 	}
 }

@@ -2,12 +2,12 @@ package links
 
 import (
 	"math"
-	"slices"
 
-	"sluice/filter"
 	"sluice/filter/internal/phrases"
 	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
+	"sluice/internal/filter/catalog"
+	"sluice/internal/filter/tally"
 )
 
 // stockPhrases has the rule for each kind of phrases, the points that it needs, those that
@@ -50,67 +50,30 @@ func (t *traits) isLetter() bool { return t.clickable <= fewLinks }
 // A ruleSet has a bit for each index of Rules.
 type ruleSet uint64
 
-// findFirst returns the first of some rules that is in the set. If none is, the result has no name and no points.
-func (set ruleSet) findFirst(rules []int) filter.Rule {
-	if i := slices.IndexFunc(rules, func(r int) bool { return set&(1<<r) != 0 }); i >= 0 {
-		return Rules[rules[i]]
-	}
-	return filter.Rule{}
-}
-
-// wordRules are the rules about words, in groups of which only the first that applies is published.
-var wordRules = [][]int{{fortune}, {extortion, scam, sales, callback, lure, threat, pitch}, {wallet, stock, opener}, {optOut}, {survey}}
-
-// forStrangers are the rules that do not apply to known senders: without them, words alone hardly tag.
-const forStrangers ruleSet = 1<<stock | 1<<pitch | 1<<opener | 1<<survey
+// wordRules are the rules about words. Of those with one cause, the gravest comes first.
+var wordRules = []int{fortune, extortion, scam, sales, callback, lure, threat, pitch, wallet, stock, opener, optOut, survey}
 
 // ofSpam are the rules whose words honest letters hardly have.
 const ofSpam ruleSet = 1<<scam | 1<<fortune | 1<<extortion | 1<<wallet | 1<<stock | 1<<optOut | 1<<lure
 
-// judgeWording publishes the traits of the words that the message shows. People who answer each other may
-// quote anything, so the words of a reply do not count. But anybody can write In-Reply-To: a reply is a
-// message that also quotes something, or comes from a known sender.
-//
-// It returns the points for phrases that honest mail has too, which the starter model must not give again.
-func (t *traits) judgeWording(p sums.Proof) float64 {
-	if t.isReply() {
+// judgeWording publishes the traits of the words that the message shows. It returns the points for phrases that honest
+// mail has too, which the starter model must not give again.
+func (s *scanner) judgeWording(p sums.Proof) (phrased float64) {
+	t, excuses := &s.traits, s.traits.findExcuses(p)
+	found, honest := t.findWording(p, excuses&tally.Bulk != 0), t.wording.Points[phrases.Scam] == 0
+	var sieve tally.Sieve
+	for _, r := range wordRules {
+		if found&(1<<r) != 0 {
+			s.ch.Publish(Rules[r].Finding(nil))
+			terms := catalog.Find(Rules[r].Name).Terms()
+			phrased += sieve.Sift(Rules[r].Score, terms, tally.Excuses{Actual: excuses}).Counted.Points()
+			honest = honest && (ofSpam&(1<<r) == 0 || terms.Unless&excuses != 0)
+		}
+	}
+	if phrased == 0 || !honest || !t.writesOpenly(p) {
 		return 0
 	}
-	points := t.countPoints()
-	found := t.findWording(points)
-	if t.falseInvoice && !t.home && !t.mayBeAlert(p) {
-		found |= 1<<callback | 1<<stock
-	}
-	if found == 0 {
-		return 0
-	}
-	inBulk := found
-	if t.listed { // honest bulk mail makes offers, announces renewals and says how to leave
-		points[phrases.Sales], points[phrases.OptOut], points[phrases.Callback] = 0, 0, 0
-		inBulk = t.findWording(points) &^ (1<<pitch | 1<<opener)
-	}
-	ch, sum, answers := t.ch, t.sum, t.answers
-	choose := func(p sums.Proof) ruleSet {
-		found := found
-		if p.BelievesList() {
-			found = inBulk
-		}
-		switch {
-		case p.KnowsAuthor() && answers:
-			return 0
-		case p.KnowsAuthor():
-			return found &^ forStrangers
-		}
-		return found
-	}
-	sum.WhenChecked(func(p sums.Proof) { publishWording(ch, sum, choose(p), choose(p.Unreported())) })
-	chosen, total := choose(p), 0.0
-	if chosen&ofSpam == 0 && t.wording.Points[phrases.Scam] == 0 && t.writesOpenly(p) {
-		for _, rules := range wordRules {
-			total += chosen.findFirst(rules).Score
-		}
-	}
-	return total
+	return phrased
 }
 
 // mayBeAlert reports whether a text that looks like a false invoice may be a bank's or a shop's own notice. Those expect a
@@ -152,22 +115,14 @@ func (t *traits) countPoints() [phrases.Kinds]int {
 	return points
 }
 
-// publishWording publishes the first rule of each group that was found. unreported has those that would have been found
-// if nobody had reported the author.
-func publishWording(ch *filter.Channel, sum *sums.Sum, found, unreported ruleSet) {
-	for _, rules := range wordRules {
-		if rule := found.findFirst(rules); rule.Name != "" {
-			f := rule.Finding(nil)
-			f.Leeway = f.Score - unreported.findFirst(rules).Score
-			sum.Publish(ch, f)
-		}
+// findWording returns the rules that the words break. Honest bulk mail makes offers and announces renewals, so there these
+// are no stock phrases.
+func (t *traits) findWording(p sums.Proof, bulk bool) ruleSet {
+	points, found := t.countPoints(), t.inDocument
+	if t.falseInvoice && !t.home && !bulk && !t.mayBeAlert(p) {
+		found |= 1<<callback | 1<<stock
 	}
-}
-
-// findWording returns the rules that words with these points break.
-func (t *traits) findWording(points [phrases.Kinds]int) (found ruleSet) {
-	found = t.inDocument
-	if t.wording.Millions && t.clickable <= 1 && !t.isApplication() {
+	if t.wording.Millions && t.clickable <= 1 {
 		found |= 1 << fortune
 	}
 	for kind, k := range stockPhrases {
@@ -177,7 +132,7 @@ func (t *traits) findWording(points [phrases.Kinds]int) (found ruleSet) {
 				many = manyFromFreemail
 			}
 			found |= 1 << k.rule
-			if points[kind] >= many && t.isLetter() {
+			if points[kind] >= many && t.isLetter() && !(bulk && (k.rule == sales || k.rule == callback)) {
 				found |= 1 << stock
 			}
 		}
@@ -191,7 +146,7 @@ func (t *traits) findWording(points [phrases.Kinds]int) (found ruleSet) {
 	switch { // everyday letters have a phrase or two, and must not get both
 	case points[phrases.Scam] > 0 && t.sum.Concealed && t.clickable == 0 && t.wording.Length() < shortLetter:
 		found |= 1 << opener
-	case points[phrases.Scam]+points[phrases.Sales] >= 2 && t.isLetter() && !t.isDemand():
+	case points[phrases.Scam]+points[phrases.Sales] >= 2 && t.isLetter():
 		found |= 1 << pitch
 	}
 	return found

@@ -1,33 +1,19 @@
-// Package traits keeps the one sum of a message's traits, to which packages headers and links add.
+// Package traits has what packages headers and links both need to know of a message: what its header claims, where its
+// links lead, and what authentication has shown.
 //
-//	headers, links --> Sum.Publish --> findings, together at most Most
-//	               --> Sum.LeadsHome: whether a link leads to the sender
-//	               --> Sum.WhenChecked <-- filter.Identities, sender.Placed, sender.Found
-//
-// A trait is a fact that honest mail has now and then, while spam has several at once. Traits are no
-// proof, so their sum stays below the score at which mail is refused.
+// A trait is a fact that honest mail has now and then, while spam has several at once. Package tally says what it counts.
 package traits
 
 import (
-	"math"
 	"slices"
 	"sync"
 
 	"sluice/filter"
 	"sluice/internal/filter/sender"
-	"sluice/policy"
+	"sluice/internal/filter/tally"
 )
 
-const (
-	// Most is the most that traits add to a message's score: 13 points, below the 15 at which mail
-	// is refused.
-	Most = 13.0
-	// MostForTemplate is the most that the traits of an ordinary template add together, unless From
-	// is known not to be authenticated, and no forwarder explains that: 1.6 points. Receipts and bookings have all of them.
-	MostForTemplate = 1.6
-)
-
-// A Sum counts the points for the traits of one message. It may be used by any goroutine.
+// A Sum is what is known of one message.
 type Sum struct {
 	// Concealed reports that the message shows no recipient, or that a person asks for replies at
 	// another address. Package headers sets it when the header has ended; only scanners may use it.
@@ -53,13 +39,8 @@ type Sum struct {
 	strays  bool   // one has no place in an invitation to that
 	ways    ways
 
-	mu       sync.Mutex // guards what follows
-	all      budget
-	template budget
-	expected bool  // a module authenticates the message
-	proof    Proof // what it has shown
-	early    []func(Proof)
-	waiting  []func(Proof)
+	mu    sync.Mutex
+	proof Proof // guarded by mu
 }
 
 // wanted asks the modules that were opened earlier for their Sum.
@@ -72,12 +53,12 @@ func Of(ch *filter.Channel, e *filter.Envelope, authenticates bool) *Sum {
 	if wanted.Publish(ch, &found); found != nil {
 		return found
 	}
-	s := &Sum{expected: authenticates, ways: ways{envelope: e}}
+	s := &Sum{proof: Proof{awaited: authenticates}, ways: ways{envelope: e}}
 	wanted.Subscribe(ch, func(into **Sum) { *into = s })
 	if authenticates {
 		filter.Identities.Subscribe(ch, s.addIdentity)
 		sender.Placed.Subscribe(ch, s.addStanding)
-		sender.Found.Subscribe(ch, s.endWaiting)
+		sender.Found.Subscribe(ch, s.addSender)
 	}
 	return s
 }
@@ -110,38 +91,50 @@ func (s *Sum) addIdentity(i filter.Identity) {
 	}
 }
 
-// addStanding comes before endWaiting, as the module of package sender is opened before ours.
+// addStanding comes before addSender, as the module of package sender is opened before ours.
 func (s *Sum) addStanding(p sender.Placing) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.proof = s.proof.of(p.Sender)
 	s.proof.known, s.proof.demoted = p.Standing == sender.Familiar, p.IsDemoted()
-	s.mu.Unlock()
-	s.callEarly(p.Sender)
 }
 
-func (s *Sum) callEarly(from sender.Sender) {
+func (s *Sum) addSender(from sender.Sender) {
 	s.mu.Lock()
-	early, proof := s.early, s.proof.of(from)
-	s.early = nil
-	s.mu.Unlock()
-	for _, f := range early {
-		f(proof)
-	}
-}
-
-func (s *Sum) endWaiting(from sender.Sender) {
-	s.callEarly(from) // in a chain that places nobody
-	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.proof = s.proof.of(from)
-	waiting, proof := s.waiting, s.proof
-	s.waiting = nil
-	s.mu.Unlock()
-	for _, f := range waiting {
-		f(proof)
+	s.proof.awaited = false
+}
+
+// Proof returns what authentication has shown so far.
+func (s *Sum) Proof() Proof {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.proof
+}
+
+// Follow calls f whenever authentication has shown more. That is never while a scanner that is Ready finishes.
+func (s *Sum) Follow(ch *filter.Channel, f func()) {
+	if s.Proof().awaited {
+		sender.Placed.Subscribe(ch, func(sender.Placing) { f() })
+		sender.Found.Subscribe(ch, func(sender.Sender) { f() })
 	}
+}
+
+// Excuse gives ch the excuses that find returns for p. Until authentication has ended, those in pending hold too. The site's
+// model reads a message's findings just before that, so no stored example has a rule that they excuse.
+func (s *Sum) Excuse(ch *filter.Channel, p Proof, pending tally.Excuse, find func(Proof) tally.Excuse) {
+	common := (tally.Unchecked | pending).If(p.awaited) | tally.Believed.If(p.BelievesAuthor() || p.isRelayed() && s.HasOwnLink(p))
+	e := tally.Excuses{Actual: common | find(p)}
+	if e.Unreported, p.known = e.Actual, true; p.demoted {
+		e.Unreported = common | find(p)
+	}
+	ch.Excuse(e)
 }
 
 // A Proof is what authentication has shown about a message.
 type Proof struct {
+	awaited bool // a module authenticates the message, and has not ended
 	checked bool
 	author  bool     // From is authenticated
 	shared  bool     // and is at a provider that gives anybody an address
@@ -157,6 +150,9 @@ func (p Proof) of(from sender.Sender) Proof {
 	return p
 }
 
+// IsOpen reports whether the sender is still to be identified.
+func (p Proof) IsOpen() bool { return p.awaited && !p.checked }
+
 // IsFirm reports whether From is authenticated, and is no freemail address.
 func (p Proof) IsFirm() bool { return p.author && !p.shared }
 
@@ -169,20 +165,6 @@ func (p Proof) isRelayed() bool { return p.broken && len(p.domains) > 0 }
 // KnowsAuthor reports whether From is authenticated, and is a known sender's.
 func (p Proof) KnowsAuthor() bool { return p.known }
 
-// Unreported returns what p would be if nobody had reported the author.
-func (p Proof) Unreported() Proof {
-	p.known = p.known || p.demoted
-	return p
-}
-
-// Forfeit returns f with all its points as leeway, if a message has it only because its author was reported.
-func Forfeit(f policy.Finding, byReport bool) policy.Finding {
-	if byReport {
-		f.Leeway = f.Score
-	}
-	return f
-}
-
 // BelievesList reports whether the fields of a list count: somebody answers for the message, or nothing
 // is checked. A freemail provider alone does not, as it runs no list.
 func (p Proof) BelievesList() bool {
@@ -194,67 +176,3 @@ func (p Proof) BelievesList() bool {
 
 // Authenticates reports whether a registered domain authenticates the message.
 func (p Proof) Authenticates(domain string) bool { return slices.Contains(p.domains, domain) }
-
-// WhenChecked calls f when the message has been authenticated, or at once if no module does that.
-// Nobody waits for it: if that module fails, f is never called. f may run on another goroutine, and
-// must not use a scanner.
-func (s *Sum) WhenChecked(f func(Proof)) { s.await(&s.waiting, f) }
-
-// WhenPlaced is WhenChecked, but comes before the models read the message. So they learn from the findings of f.
-func (s *Sum) WhenPlaced(f func(Proof)) { s.await(&s.early, f) }
-
-func (s *Sum) await(queue *[]func(Proof), f func(Proof)) {
-	s.mu.Lock()
-	proof, later := s.proof, s.expected && !s.proof.checked
-	if later {
-		*queue = append(*queue, f)
-	}
-	s.mu.Unlock()
-	if !later {
-		f(proof)
-	}
-}
-
-// limit returns as many points as are left, in tenths: differences of floats are inexact.
-func limit(points, left float64) float64 { return min(points, math.Round(10*left)/10) }
-
-// A budget has the points that were given, and those that would have been without leeway.
-type budget struct{ all, firm float64 }
-
-// take limits f to what is left of most, and returns the budget after it.
-func (b budget) take(f *policy.Finding, most float64) budget {
-	firm := limit(f.Score-f.Leeway, most-b.firm)
-	f.Score = limit(f.Score, most-b.all)
-	f.Leeway = f.Score - firm
-	return budget{b.all + f.Score, b.firm + firm}
-}
-
-// Publish publishes a trait, with as many of its points as are left.
-func (s *Sum) Publish(ch *filter.Channel, f policy.Finding) {
-	whole := f.Score
-	s.mu.Lock()
-	s.all = s.all.take(&f, Most)
-	s.mu.Unlock()
-	f.Withheld = whole - f.Score
-	ch.Publish(f)
-}
-
-// PublishTemplate is Publish for a trait that ordinary templates have.
-func (s *Sum) PublishTemplate(ch *filter.Channel, f policy.Finding, p Proof) {
-	if p.BelievesAuthor() || p.isRelayed() && s.HasOwnLink(p) {
-		s.mu.Lock()
-		s.template = s.template.take(&f, MostForTemplate)
-		s.mu.Unlock()
-	}
-	s.Publish(ch, f)
-}
-
-// PublishFor is Publish for a trait about some recipients: see filter.Channel.PublishFor.
-func (s *Sum) PublishFor(ch *filter.Channel, e *filter.Envelope, to string, f policy.Finding, fits func(address string) bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	after := s.all.take(&f, Most)
-	if ch.PublishFor(e, to, f, fits) {
-		s.all = after
-	}
-}

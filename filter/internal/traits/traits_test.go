@@ -9,7 +9,6 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/headers"
-	"sluice/filter/internal/traits"
 	"sluice/filter/links"
 	"sluice/internal/filter/sender"
 	"sluice/stream/wire"
@@ -150,8 +149,8 @@ Content-Type: text/html
 		for _, n := range points {
 			sum += n
 		}
-		if sum != traits.Most || len(points) < 11 || withheld <= 0 {
-			t.Errorf("%v points and %v withheld, want %v: %v", sum, withheld, traits.Most, points)
+		if sum != 13 || len(points) < 11 || withheld <= 0 {
+			t.Errorf("%v points and %v withheld, want %v: %v", sum, withheld, 13, points)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/filter/tally"
 	"sluice/policy"
 )
 
@@ -21,6 +22,11 @@ type Rule struct {
 	Class           policy.Class
 	Local           bool
 	Enhanced, Reply string
+
+	// These are tally.Terms.
+	Unless tally.Excuse
+	Cause  tally.Cause
+	Cap    tally.Cap
 
 	Text    string // what it has found in a message, for staff: whole sentences
 	Setting string // the keys that govern it; the reference has them in brackets after Text
@@ -49,7 +55,6 @@ type Flags uint
 const (
 	Failure       Flags = 1 << iota // a module could not judge the message
 	AboutSender                     // an allow entry helps against it, although its class is not policy.Sender
-	AboutName                       // a forwarder's name for the author matches it, too
 	AboutDocument                   // the file is a document, whatever its name
 	Convicts                        // it says by itself that the message is spam or malware
 	Forbids                         // the content is not allowed, which does not make it spam
@@ -159,8 +164,11 @@ func (r *Rule) Definition() string {
 	if r.Setting != "" {
 		text = strings.TrimSuffix(text, ".") + " (" + r.Setting + ")."
 	}
-	return strings.TrimSpace(text + " " + r.Note)
+	return strings.TrimSpace(text+" "+r.Note) + r.Terms().String()
 }
+
+// Terms returns the columns that say when the rule's points count.
+func (r *Rule) Terms() tally.Terms { return tally.Terms{Unless: r.Unless, Cause: r.Cause, Cap: r.Cap} }
 
 // filterRule is filter.Rule, which cannot be named here: package filter takes its own rules from this one.
 type filterRule = struct {
