@@ -34,7 +34,7 @@ func (w *stocked) lure(where, rule string, byRule bool) {
 		w.put(vault.Held, ann, o.Subject, func(c *vault.Card) {
 			c.Rule, c.ByRule, c.Tracking = o.Rule, byRule, o.ID
 			for _, f := range o.Findings {
-				c.Findings = append(c.Findings, vault.Finding(f))
+				c.Findings = append(c.Findings, putOnCard(f))
 			}
 		})
 	}
@@ -157,4 +157,8 @@ func TestFullDigestIsSetByTheForm(t *testing.T) {
 			t.Errorf("after %s: %s", step.field, got)
 		}
 	}
+}
+
+func putOnCard(f tracking.Finding) vault.Finding {
+	return vault.Finding{Module: f.Module, Rule: f.Rule, Score: f.Score, Detail: f.Detail, File: f.File}
 }

@@ -58,7 +58,7 @@ func (w *stocked) putPhishing(odd ...string) string {
 		o.Subject, html.EscapeString(more), more)
 	entries, err := writer.Commit(context.Background(), vault.Card{
 		Tenant: "school", Mailbox: ann, Envelope: vault.Envelope{From: o.From, To: ann}, From: o.From, Name: more + "Microsoft", Subject: o.Subject, Text: lighthouse,
-		Tracking: o.ID, Rule: o.Rule, Score: o.Score, Findings: []vault.Finding{vault.Finding(o.Findings[0]), vault.Finding(o.Findings[1])},
+		Tracking: o.ID, Rule: o.Rule, Score: o.Score, Findings: []vault.Finding{putOnCard(o.Findings[0]), putOnCard(o.Findings[1])},
 	})
 	if err != nil {
 		w.t.Fatal(err)

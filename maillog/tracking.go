@@ -46,7 +46,7 @@ func (t *Tracker) Record(rec *stream.Record) {
 // fill makes s.outcome from a record. The outcome is valid until the next fill.
 func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 	s.text = s.text[:0]
-	to, findings := s.outcome.To[:0], s.outcome.Findings[:0]
+	to, findings, excused := s.outcome.To[:0], s.outcome.Findings[:0], s.outcome.Excused[:0]
 	tenant := rec.Tenant // empty if no server was asked about a recipient
 	for i := range rec.Recipients {
 		r := &rec.Recipients[i]
@@ -70,6 +70,9 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		}
 		findings = append(findings, findingOf(f, hashed))
 	}
+	for i := range rec.Excused {
+		excused = append(excused, findingOf(&rec.Excused[i], hashed))
+	}
 	for _, v := range rec.Engines { // its silence is no finding for policy, but staff ask why it let a message pass
 		if v.Name == llm.Name && !slices.Contains(llm.Words, llm.Word(v.Result)) {
 			findings = append(findings, tracking.Finding{Module: llm.Name, Rule: "llm.failed", Detail: v.Detail})
@@ -79,7 +82,7 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		ID: rec.ID, Session: rec.Session, Time: rec.Time,
 		Tenant: tenant, Route: rec.Route, Peer: rec.Peer.Addr(), Helo: rec.Helo, TLS: rec.TLS,
 		From: s.address(rec.From), Author: s.author(rec.Author.Address), Proof: rec.Author.Proof, To: to, Size: rec.Size,
-		Verdict: string(rec.Verdict), Rule: rec.Rule, Score: rec.Score, Threshold: rec.Threshold, Tagged: rec.Tagged, Findings: findings, About: about,
+		Verdict: string(rec.Verdict), Rule: rec.Rule, Score: rec.Score, Threshold: rec.Threshold, Tagged: rec.Tagged, Findings: findings, Excused: excused, About: about,
 		Code: rec.Code, Enhanced: rec.Enhanced, Server: rec.Upstream, Reply: rec.Reply,
 		Hold: rec.Hold, HeaderFrom: rec.HeaderFrom, Subject: rec.Subject, Auth: tracking.Auth(rec.Auth),
 		List: s.author(rec.Author.List), Unvouched: rec.Author.Unvouched,
@@ -124,7 +127,7 @@ func addForecast(o *tracking.Outcome, rec *stream.Record) {
 }
 
 func findingOf(f *policy.Finding, hashed bool) tracking.Finding {
-	one := tracking.Finding{Module: f.Module, Rule: f.Rule, Score: f.Score, Detail: f.Detail, File: string(f.File)}
+	one := tracking.Finding{Module: f.Module, Rule: f.Rule, Score: f.Score, Detail: f.Detail, File: string(f.File), Note: f.Note}
 	if one.Detail == "" {
 		one.Detail = f.Found
 	}

@@ -65,6 +65,7 @@ func (p *Parcel) Addressee(to wire.Path) Addressee {
 		a.Findings = slices.DeleteFunc(slices.Concat(m.findings, r.found, m.judgements[i].added),
 			func(f policy.Finding) bool { return !tx.concerns(f, i) })
 		c := tx.caseFor(policy.AtEnd, r.scope)
+		c.Route, c.Personal = tx.route, r.personal
 		tx.setup.Policy.CountFor(&c, a.Findings)
 	}
 	return a

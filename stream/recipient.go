@@ -418,10 +418,10 @@ func (tx *transaction) answer(asks []ask, i int) {
 	if a.reply.Code == 452 {
 		a.reply = tx.later(a.reply)
 	}
+	a.asked = len(tx.asked)
 	tx.asked = append(tx.asked, RecordRecipient{To: a.given, Tenant: a.tenant, Code: a.reply.Code})
 	if a.reply.Class() == 2 {
 		if !slices.ContainsFunc(tx.to, func(r recipient) bool { return r.To.Same(a.To) }) {
-			a.asked = len(tx.asked) - 1
 			tx.to = append(tx.to, a.recipient)
 			tx.noted = tx.noted || a.wait != (wait{})
 		}

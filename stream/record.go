@@ -37,6 +37,7 @@ type Record struct {
 	Threshold float64 // that Score has reached, if that decided; else 0
 	Tagged    bool    // delivered with the marks of tagged mail
 	Findings  []policy.Finding
+	Excused   []policy.Finding // see filter.Run.Excused
 	// About has, for each finding that is not about all Recipients, the places of those whom it is about.
 	About    map[policy.Finding][]int
 	Engines  []filter.EngineVote // of engines outside the process
@@ -135,7 +136,7 @@ type ending struct {
 	duplicate bool
 	uncertain bool
 	scan      time.Duration
-	scope     *policy.Scope // of the recipient whose outcome the log gives for the transaction
+	to        *recipient // the one whose outcome the log gives for the transaction
 }
 
 // makeRecord returns the record of a transaction that ends now.
@@ -204,7 +205,7 @@ func (tx *transaction) recordJudgement(r *Record) {
 		return
 	}
 	first := max(0, slices.IndexFunc(m.outcomes, func(o outcome) bool { return o.verdict == r.Verdict }))
-	tx.ended.scope = tx.to[first].scope
+	tx.ended.to = &tx.to[first]
 	if m.complete {
 		r.Sum = tx.sumMessage()
 	}
@@ -215,7 +216,7 @@ func (tx *transaction) recordJudgement(r *Record) {
 	}
 	tx.recordForecast(r)
 	r.Rule = cmp.Or(r.Rule, d.Rule)
-	r.Findings = slices.Clone(m.findings)
+	r.Findings, r.Excused = slices.Clone(m.findings), tx.run.Excused()
 	for i := range tx.to {
 		j, o, one := &m.judgements[i], &m.outcomes[i], &tx.asked[tx.to[i].asked]
 		if j.first == i {
@@ -257,6 +258,30 @@ func (tx *transaction) recordAbout(r *Record) {
 			r.About[f] = about
 		}
 	}
+}
+
+// countFindings gives the record's findings the points that they count for the recipient whose score it has. Those about other
+// recipients are counted apart, or they could displace some.
+func (tx *transaction) countFindings(r *Record) {
+	to := cmp.Or(tx.ended.to, &recipient{})
+	c := tx.caseFor(policy.AtEnd, to.scope)
+	if c.Route, c.Personal = tx.route, to.personal; r.About == nil {
+		tx.setup.Policy.CountFor(&c, r.Findings)
+		return
+	}
+	isForeign := func(f policy.Finding) bool { return r.About[f] != nil && !slices.Contains(r.About[f], to.asked) }
+	all, own, about := slices.Clone(r.Findings), slices.DeleteFunc(slices.Clone(r.Findings), isForeign), map[policy.Finding][]int{}
+	tx.setup.Policy.CountFor(&c, all)
+	tx.setup.Policy.CountFor(&c, own)
+	for i, f := range r.Findings {
+		if !isForeign(f) {
+			all[i], own = own[0], own[1:]
+		}
+		if places := r.About[f]; places != nil {
+			about[all[i]] = places
+		}
+	}
+	r.Findings, r.About = all, about
 }
 
 // recordHold fills in what a person needs to release the message, if it is held or quarantined for
@@ -337,7 +362,7 @@ func (tx *transaction) recordRefusal(r *Record) {
 	}
 	r.Rule, r.Score, r.Threshold = last.d.Rule, last.d.Score, last.d.Threshold
 	r.Findings = appendNew(tx.session.findings(tx.run.Early()), tx.against)
-	tx.ended.scope = last.to.scope
+	tx.ended.to = &last.to
 }
 
 // sessionRecord returns the record of a session that ends before MAIL, or with a failed handshake.

@@ -123,8 +123,7 @@ func (tx *transaction) close() {
 	r := tx.makeRecord()
 	s.records = append(s.records, r)
 	if len(r.Findings) > 0 {
-		c := tx.caseFor(policy.AtEnd, tx.ended.scope)
-		tx.setup.Policy.CountFor(&c, r.Findings)
+		tx.countFindings(r)
 	}
 	if tx.run.Observed() {
 		o := filter.Outcome{Verdict: string(r.Verdict)}

@@ -33,11 +33,7 @@ func (p *encoder) about(o *Outcome, findings, recipients int) {
 		if !is {
 			continue
 		}
-		p.number(p.word(aboutModule))
-		p.number(p.word(aboutRule))
-		p.score(0)
-		p.text(fmt.Sprintf(aboutFormat, i, recipients, writePlaces(places, recipients)))
-		p.text("")
+		p.finding(&Finding{Module: aboutModule, Rule: aboutRule, Detail: fmt.Sprintf(aboutFormat, i, recipients, writePlaces(places, recipients))})
 	}
 }
 

@@ -113,7 +113,7 @@ func (p *encoder) write(o *Outcome) {
 	p.text(o.Reply)
 	findings := o.Findings[:min(len(o.Findings), maxFindings)]
 	withheld := listWithheld(to, held)
-	n := len(findings) + len(withheld) + countAbout(o, len(findings)) + relayFindings(o, to)
+	n := len(findings) + countNotes(findings) + countNotes(o.Excused) + len(withheld) + countAbout(o, len(findings)) + relayFindings(o, to)
 	if hasAuthor(o) {
 		n++
 	}
@@ -128,13 +128,10 @@ func (p *encoder) write(o *Outcome) {
 	}
 	p.number(uint64(n))
 	for i := range findings {
-		f := &findings[i]
-		p.number(p.word(f.Module))
-		p.number(p.word(f.Rule))
-		p.score(f.Score)
-		p.text(f.Detail)
-		p.text(f.File)
+		p.finding(&findings[i])
 	}
+	p.notes(findings, false)
+	p.notes(o.Excused, true)
 	if o.List != "" {
 		p.list(o, held)
 	}
@@ -155,6 +152,14 @@ func (p *encoder) write(o *Outcome) {
 		p.text(o.HeaderFrom)
 		p.text(o.Subject)
 	}
+}
+
+func (p *encoder) finding(f *Finding) {
+	p.number(p.word(f.Module))
+	p.number(p.word(f.Rule))
+	p.score(f.Score)
+	p.text(f.Detail)
+	p.text(f.File)
 }
 
 func (p *encoder) peer(a netip.Addr) {
@@ -284,6 +289,7 @@ func (r *decoder) body() bool {
 	o.takeWithheld()
 	o.takeAttempt()
 	o.takeList()
+	o.takeNotes()
 	o.Hold, o.HeaderFrom = "", ""
 	if r.flags&entryHeld != 0 {
 		o.Hold, o.HeaderFrom, o.Subject = r.text(), r.text(), r.text()
@@ -357,6 +363,6 @@ func (r *decoder) outcome() Outcome {
 	if dot := strings.LastIndexByte(o.ID, '.'); dot > 0 {
 		o.Session = o.ID[:dot]
 	}
-	o.To, o.Findings = slices.Clone(o.To), slices.Clone(o.Findings)
+	o.To, o.Findings, o.Excused = slices.Clone(o.To), slices.Clone(o.Findings), append([]Finding(nil), o.Excused...)
 	return o
 }

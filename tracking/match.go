@@ -205,7 +205,7 @@ func (o *Outcome) trim() {
 	o.Code, o.Enhanced, o.Size = o.To[0].Code, "", 0
 	o.Delayed, o.Stalled, o.Auth, o.List, o.Unvouched = false, false, Auth{}, "", false
 	o.Content, o.Duplicate, o.ReleaseOf, o.Given = 0, false, "", ""
-	o.Score, o.Threshold, o.Tagged, o.Findings, o.About = 0, 0, false, o.Findings[:0], nil
+	o.Score, o.Threshold, o.Tagged, o.Findings, o.Excused, o.About = 0, 0, false, o.Findings[:0], nil, nil
 }
 
 // match reports whether an outcome matches, apart from its verdict.

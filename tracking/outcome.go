@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"sluice/internal/filter/tally"
 	"sluice/internal/mail/retries"
 	"sluice/policy"
 )
@@ -37,6 +38,7 @@ type Outcome struct {
 	Threshold float64 // the one that Score has reached, if that decided; otherwise 0
 	Tagged    bool    // delivered with the marks of tagged mail
 	Findings  []Finding
+	Excused   []Finding `json:"-"` // do not apply; they have only Rule and Note
 	// About has, by the place of a finding that is not about all recipients, the places in To of those whom it is about.
 	About map[int][]int `json:"-"`
 	// What shadow mode has prevented, besides Would. Delayed: a deferral that waiting ends, such as greylisting.
@@ -91,8 +93,9 @@ type Recipient struct {
 type Finding struct {
 	Module, Rule string
 	Score        float64
-	Detail       string // contains neither content nor addresses
-	File         string // the name of the file that it is about
+	Detail       string     // contains neither content nor addresses
+	File         string     // the name of the file that it is about
+	Note         tally.Note `json:"-"`
 }
 
 // An Ending is the outcome of a message in one of five words, as people see it.

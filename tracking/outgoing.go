@@ -56,11 +56,7 @@ func (p *encoder) relay(o *Outcome, to []Recipient) {
 		return
 	}
 	write := func(rule, detail, file string) {
-		p.number(p.word(relayModule))
-		p.number(p.word(rule))
-		p.score(0)
-		p.text(detail)
-		p.text(file)
+		p.finding(&Finding{Module: relayModule, Rule: rule, Detail: detail, File: file})
 	}
 	words := make([]string, 0, 4)
 	if o.Relay.OwnSender {

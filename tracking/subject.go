@@ -15,11 +15,7 @@ const (
 func needsSubject(o *Outcome) bool { return o.Subject != "" && o.Hold == "" }
 
 func (p *encoder) subject(o *Outcome) {
-	p.number(p.word(subjectModule))
-	p.number(p.word(subjectRule))
-	p.score(0)
-	p.text(o.Subject)
-	p.text("")
+	p.finding(&Finding{Module: subjectModule, Rule: subjectRule, Detail: o.Subject})
 }
 
 // takeSubject moves the subject from the findings of a decoded entry to its field.

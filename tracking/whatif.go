@@ -44,8 +44,8 @@ type whatIfQuestion struct {
 	Tenures    map[string]*Tenure `json:",omitempty"`
 }
 
-// A tally is the answer of one pod.
-type tally struct {
+// A changeCount is the answer of one pod.
+type changeCount struct {
 	Since         int64 // when the pod's memory begins
 	Before, After [policy.Actions]int
 	Changed       []changed
@@ -76,7 +76,7 @@ func (l *Log) WhatIf(ctx context.Context, owner string, t policy.Thresholds) Wha
 	held := map[[heldOctets]byte]bool{}
 	var all []changed
 	for name, body := range l.ask(ctx, whatIfCall, whatIfQuestion{owner, t, since.UnixMilli(), l.findTenures(owner)}, l.answerWhatIf) {
-		var a tally
+		var a changeCount
 		if json.Unmarshal(body, &a) != nil {
 			w.Pods = append(w.Pods, Pod{Name: name})
 			continue
@@ -122,7 +122,7 @@ func (l *Log) answerWhatIf(ctx context.Context, body []byte) []byte {
 		return nil
 	}
 	all, since := l.ring.segments()
-	a := tally{Since: since}
+	a := changeCount{Since: since}
 	held := map[string]bool{}
 	for i := range all {
 		if ctx.Err() != nil {
@@ -141,7 +141,7 @@ func (l *Log) answerWhatIf(ctx context.Context, body []byte) []byte {
 
 // count adds the messages of a segment, and keeps the newest changed ones in a.Changed. held has
 // the keys of held messages that were counted.
-func (a *tally) count(s *segment, m *matcher, q *whatIfQuestion, held map[string]bool) {
+func (a *changeCount) count(s *segment, m *matcher, q *whatIfQuestion, held map[string]bool) {
 	r := newDecoder(s)
 	for e := range s.entries() {
 		if !r.time(e) || r.at < q.Since || !r.head() || r.IsOutgoing() || !r.body() || !m.admit(&r.Outcome) {

@@ -40,11 +40,7 @@ func listWithheld(to []Recipient, held bool) (all []withholding) {
 
 func (p *encoder) withheld(all []withholding, recipients int) {
 	for _, w := range all {
-		p.number(p.word(withheldModule))
-		p.number(p.word(withheldRule))
-		p.score(0)
-		p.text(fmt.Sprintf(withheldFormat, int64(math.Round(w.points*scoreScale)), w.sure, recipients, writePlaces(w.places, recipients)))
-		p.text("")
+		p.finding(&Finding{Module: withheldModule, Rule: withheldRule, Detail: fmt.Sprintf(withheldFormat, int64(math.Round(w.points*scoreScale)), w.sure, recipients, writePlaces(w.places, recipients))})
 	}
 }
 

@@ -228,7 +228,7 @@ func (m Mail) Complete(ctx context.Context, h quarantine.Held, o *tracking.Outco
 	o.Proof = map[string]policy.Proof{"proven": policy.Proven, "forged": policy.Forged}[e.Card.Proof]
 	for _, f := range e.Card.Findings {
 		f.File = "" // it is of the content, whose reading needs a record
-		o.Findings = append(o.Findings, tracking.Finding(f))
+		o.Findings = append(o.Findings, tracking.Finding{Module: f.Module, Rule: f.Rule, Score: f.Score, Detail: f.Detail, File: f.File})
 	}
 }
 

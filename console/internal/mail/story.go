@@ -6,6 +6,7 @@ import (
 
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
+	"sluice/internal/filter/tally"
 	"sluice/internal/parse/banlist"
 	"sluice/policy"
 	"sluice/tracking"
@@ -17,6 +18,7 @@ type story struct {
 	Code     int       `json:"code"`
 	Reply    string    `json:"reply"` // of the recipient's server
 	Findings []finding `json:"findings"`
+	Lines    []line    `json:"lines"`
 	Remedies []Remedy  `json:"remedies"`
 	Answer   string    `json:"answer"` // a text that staff can send to its sender
 	// Causes are the reports on which its findings rest.
@@ -40,6 +42,12 @@ type finding struct {
 	Entry   string  `json:"entry,omitempty"` // of an allow or block list; or the banned word or link, only for admins
 }
 
+// A line says what a finding counts. Those of a message add up to its score.
+type line struct {
+	tally.Item
+	Finding finding `json:"-"`
+}
+
 // A Remedy is a list entry with which the message would pass at the next attempt. POST
 // /lists/OWNER adds it.
 type Remedy struct {
@@ -59,10 +67,20 @@ func (c *Pages) story(q *web.Call) (any, error) {
 func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) *story {
 	s := &story{
 		Message: MessageOf(o), Code: o.Code, Reply: web.Plain(o.Reply), Outcome: o,
-		Findings: make([]finding, len(o.Findings)), Remedies: c.remedies(q.Who, o),
+		Findings: make([]finding, len(o.Findings)), Lines: []line{}, Remedies: c.remedies(q.Who, o),
 	}
-	for i, f := range o.Findings {
-		s.Findings[i] = finding{f.Module, f.Rule, f.Score, web.Plain(f.Detail), c.setup.Meaning(f.Rule), web.Plain(f.File), cmp.Or(c.findListed(q.Who, o, f), c.findBanned(q.Who, o, f))}
+	rest := tally.ToGrains(o.Score)
+	for i, f := range slices.Concat(o.Findings, o.Excused) {
+		one := finding{f.Module, f.Rule, f.Score, web.Plain(f.Detail), c.setup.Meaning(f.Rule), web.Plain(f.File), cmp.Or(c.findListed(q.Who, o, f), c.findBanned(q.Who, o, f))}
+		if i < len(o.Findings) {
+			s.Findings[i] = one
+		}
+		s.Lines = append(s.Lines, line{f.Note.Itemize(f.Rule, f.Score), one})
+		rest -= tally.ToGrains(s.Lines[i].Counted)
+	}
+	slices.SortStableFunc(s.Lines, func(a, b line) int { return cmp.Or(cmp.Compare(b.Counted, a.Counted), cmp.Compare(b.Given, a.Given)) })
+	if rest != 0 {
+		s.Lines = append(s.Lines, line{Item: tally.Item{Counted: rest.Points(), Why: "The rest: the points differ between its recipients, or not all were recorded."}})
 	}
 	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
 	if !o.IsOutgoing() {

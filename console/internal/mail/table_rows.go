@@ -83,7 +83,7 @@ func (c *Pages) completeHeld(q *web.Call, row *tableRow) {
 		return
 	}
 	known := &found.Mail[0]
-	o.Findings, o.Auth, o.Peer, o.Pod = known.Findings, known.Auth, known.Peer, known.Pod
+	o.Findings, o.Excused, o.Auth, o.Peer, o.Pod = known.Findings, known.Excused, known.Auth, known.Peer, known.Pod
 	if o.Helo = known.Helo; !known.IsHashed() {
 		o.From, o.Author, o.Proof, o.List, o.Unvouched = known.From, known.Author, known.Proof, known.List, known.Unvouched
 	}

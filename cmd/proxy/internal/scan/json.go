@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"sluice/filter"
+	"sluice/internal/filter/tally"
 	"sluice/stream/mime"
 )
 
@@ -19,6 +20,7 @@ type (
 		Rule        string        `json:"rule"`
 		Score       float64       `json:"score"`
 		Findings    []findingJSON `json:"findings"`
+		Lines       []tally.Item  `json:"lines"`
 		Parts       []partJSON    `json:"parts"`
 		Auth        *authJSON     `json:"auth,omitempty"`         // with --online
 		MailingList string        `json:"mailing_list,omitempty"` // likewise
@@ -44,7 +46,7 @@ type (
 func (r *Result) json(out io.Writer) {
 	o := JSON{
 		File: r.file, Disposition: r.disposition.Action.String(), Rule: r.disposition.Rule,
-		Score: r.disposition.Score, Findings: []findingJSON{}, Parts: []partJSON{}, MailingList: r.mailingList(),
+		Score: r.disposition.Score, Findings: []findingJSON{}, Lines: append([]tally.Item{}, r.lines...), Parts: []partJSON{}, MailingList: r.mailingList(),
 	}
 	for i, f := range r.Findings {
 		o.Findings = append(o.Findings, findingJSON{f.Module, f.Rule, r.effects[i].Score, f.Place, f.Detail, r.entryOf(&f)})

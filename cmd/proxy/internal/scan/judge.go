@@ -7,6 +7,7 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/filter"
+	"sluice/internal/filter/tally"
 	"sluice/internal/parse/banlist"
 	"sluice/policy"
 	"sluice/stream"
@@ -32,6 +33,7 @@ type scanOutcome struct {
 	atRCPT      bool // the recipient is refused
 	Findings    []policy.Finding
 	effects     []policy.Effect // of the findings
+	lines       []tally.Item    // of the findings, and then of those that do not apply
 	entry       string          // of the allow or block list that has decided
 	list        policy.Mailbox  // the mailing list that has sent it
 	banned      []*banlist.List // of the class
@@ -122,6 +124,9 @@ func (s *Scanner) judge(c *scanClass, content []byte) scanOutcome {
 		before = s.decide(c, policy.AtRCPT, from, early, nil)
 	}
 	o := s.decide(c, policy.AtEnd, from, stream.WireFindings(findings, liner.Faults), content)
+	for _, f := range run.Excused() {
+		o.lines = append(o.lines, f.Note.Itemize(f.Rule, 0))
+	}
 	if rule := s.Setup.WireRefusal(content, liner.Faults); rule != "" {
 		o.disposition = policy.Disposition{Action: policy.Reject, Rule: rule, Score: o.disposition.Score}
 	}
@@ -164,9 +169,12 @@ func (s *Scanner) decide(class *scanClass, stage policy.Stage, from policy.Origi
 	}
 	o := scanOutcome{class: class, disposition: s.Policy.Decide(&c), banned: cmp.Or(class.scope, s.Policy.Scope(policy.Mailbox{})).Banned()}
 	o.Findings = slices.Concat(c.Findings, c.Added)
+	counted := slices.Clone(o.Findings)
+	s.Policy.CountFor(&c, counted)
 	for i := range o.Findings {
 		f := &o.Findings[i]
 		o.effects = append(o.effects, s.Policy.Effect(&c, f))
+		o.lines = append(o.lines, counted[i].Note.Itemize(f.Rule, o.effects[i].Score))
 		if isListing(f) {
 			o.entry = s.Policy.FindEntry(first, c.Origin(), f.Rule, f.Detail)
 		}

@@ -118,6 +118,9 @@ func (r *Result) printFindings(out io.Writer, explain bool) {
 		fmt.Fprintln(out, strings.TrimRight(line, " \n"))
 		rule := r.Findings[i].Rule
 		i++
+		if l := r.lines[i-1]; explain && l.Why != "" && l.Given != l.Counted {
+			fmt.Fprintf(out, "    Counts %s instead of %s. %s\n", score(l.Counted), score(l.Given), l.Why)
+		}
 		if text := r.explanation(rule); explain && !told[rule] && text != "" {
 			fmt.Fprintf(out, "    %s\n", text)
 		}
@@ -129,6 +132,11 @@ func (r *Result) printFindings(out io.Writer, explain bool) {
 			fmt.Fprintf(out, "    The entry is: %s\n", OnScreen(entry))
 		}
 		told[rule] = true
+	}
+	for _, l := range r.lines[len(r.Findings):] {
+		if explain {
+			fmt.Fprintf(out, "  +0.0  %s\n    Counts 0.0 instead of %s. %s\n", l.Rule, score(l.Given), l.Why)
+		}
 	}
 	if rule := catalog.Find(r.disposition.Rule); explain && rule.IsFixed() {
 		fmt.Fprintf(out, "  %s\n    %s\n", rule.Name, rule.Definition())
