@@ -174,6 +174,7 @@ func (*scanner) IsReady() bool { return true }
 func (s *scanner) Finish(context.Context) error {
 	s.judgeHeader()
 	s.traits.Forwarded, s.ended = s.isForwarded(), true
+	s.message.onlyDecoys = s.traits.Decoys && s.traits.Sites[0] == ""
 	s.excuse()
 	s.judgeRules(bodyRules)
 	return nil

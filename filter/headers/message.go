@@ -7,6 +7,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/filter/visible"
 	"sluice/stream/mime"
 )
 
@@ -15,13 +16,14 @@ const valueSize = 4 << 10
 
 // A message has the facts that rules use. Its slices are reused for the next message.
 type message struct {
-	count    [fields]int
-	value    [fields][]byte // the first value of each kept field, unfolded, at most valueSize
-	sites    *sites.List
-	envelope *filter.Envelope
-	listed   bool // the reader can unsubscribe
-	tight    bool // a visible field has no blank after its colon
-	ours     bool // the topmost Received field claims to be ours
+	count      [fields]int
+	value      [fields][]byte // the first value of each kept field, unfolded, at most valueSize
+	sites      *sites.List
+	envelope   *filter.Envelope
+	onlyDecoys bool // of links
+	listed     bool // the reader can unsubscribe
+	tight      bool // a visible field has no blank after its colon
+	ours       bool // the topmost Received field claims to be ours
 
 	// Known when the header has ended.
 	from, replyTo, to mailbox
@@ -124,7 +126,7 @@ func (m *message) addPart(p *filter.Part) {
 		return
 	}
 	m.calendar = m.calendar || slices.Contains(p.Declared, "text/calendar")
-	shown := p.Text && p.MIME != nil && !p.MIME.Attached && len(p.Names) == 0
+	shown := p.Text && !visible.IsFile(p)
 	switch {
 	case !shown:
 		m.file = true

@@ -105,7 +105,7 @@ var bodyRules = []rule{
 	{named("headers.empty"), is(func(m *message) bool { return m.blank && !m.file })},
 	{named("headers.page_type"), is(func(m *message) bool { return m.isPage() && m.oddType })},
 	{named("headers.reply_only"), is(func(m *message) bool {
-		return !m.linked && !m.calendar && m.leadsAway() && !m.repliesToFreemail() && (!m.isBlind() || m.fromIs(sites.Mailbox))
+		return (!m.linked || m.onlyDecoys) && !m.calendar && m.leadsAway() && !m.repliesToFreemail() && (!m.isBlind() || m.fromIs(sites.Mailbox))
 	})},
 	{named("headers.base64_text"), is(func(m *message) bool { return m.base64 && !m.needed })},
 	{named("headers.html_only"), is(func(m *message) bool { return m.isPage() && m.linked })},

@@ -67,4 +67,4 @@ var (
 	_ filter.Ready         = (*scanner)(nil)
 )
 
-var scanners = sync.Pool{New: func() any { return &scanner{seen: map[string]bool{}, hosts: map[string]*knownHost{}} }}
+var scanners = sync.Pool{New: func() any { return &scanner{seen: map[string]int8{}, hosts: map[string]*knownHost{}} }}

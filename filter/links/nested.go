@@ -1,6 +1,7 @@
 package links
 
 import (
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -248,6 +249,17 @@ func namesTarget(host, rest string) (found bool) {
 	return found || shapeTarget(host, rest) != ""
 }
 
+// redirectors matches the links, besides those of gateways, that are known to lead to the address inside them.
+// QUIRK: Amazon SES counts clicks under any name that its customer chooses.
+var redirectors = regexp.MustCompile(`^([^/]+/C?L0/http|([^/]+\.)?(google\.com/url\?|facebook\.com/l\.php\?|lmhostediq\.com/))`)
+
+// redirects reports whether a link leads to the one address inside it. Anybody can add a parameter that a site ignores.
+func redirects(host, rest string) bool {
+	n := 0
+	inner(rest, func(string) bool { n++; return n < 2 })
+	return n == 1 && (gateway.FormAt(host) != 0 || redirectors.MatchString(host+rest))
+}
+
 // hostLen returns the length of the host at the start of s.
 func hostLen(s string) int { return hostEnds.FindInString(s) }
 
@@ -256,9 +268,14 @@ var hostEnds = byteset.Of(`/?#:\`)
 // look examines a new link: the site that it leads to, and the addresses inside it.
 func (s *scanner) look(at place, h *knownHost, rest, fragment string, depth int) {
 	host, domain := h.name, h.domain
+	if sum := s.traits.sum; at.decoy {
+		sum.Decoys = true
+	} else {
+		addOnce(sum.Sites[:], domain)
+	}
 	if !at.passive {
 		s.site(at, h, rest, depth)
-	} else if domain == s.traits.from {
+	} else if domain == s.traits.from && !at.decoy {
 		s.traits.ownPicture = true
 	}
 	if at.part.HTML && !s.isOwn(domain) {
@@ -272,15 +289,16 @@ func (s *scanner) look(at place, h *knownHost, rest, fragment string, depth int)
 	if target := shapeTarget(host, rest); target != "" {
 		s.layer(at, target, domain, depth)
 	}
-	s.unwrap(at, rest, domain, depth)
+	s.unwrap(at, host, rest, domain, depth)
 	if fragment != "" {
-		s.unwrap(at, fragment, domain, depth)
+		s.unwrap(at, host, fragment, domain, depth)
 	}
 }
 
 // unwrap handles the addresses in rest, which is a part of a link to domain.
-func (s *scanner) unwrap(at place, rest, domain string, depth int) {
+func (s *scanner) unwrap(at place, host, rest, domain string, depth int) {
 	inner(rest, func(url string) bool {
+		at.decoy = at.decoy || !redirects(host, rest)
 		s.layer(at, url, domain, depth)
 		return !s.full
 	})
@@ -324,7 +342,8 @@ func oneSlash(url string) bool {
 // is called for each anchor, so it must be cheap.
 const shownLayers = 8
 
-// leadsTo reports whether the link href contains an address in domain.
+// leadsTo reports whether the link href contains an address in domain. That in From would excuse the message, so
+// the link must be known to lead there.
 func (s *scanner) leadsTo(domain, href string) (found bool) {
 	level := []string{href}
 	for depth := 0; depth < shownLayers && len(level) > 0; depth++ {
@@ -337,12 +356,15 @@ func (s *scanner) leadsTo(domain, href string) (found bool) {
 				next = append(next, url)
 				return !found && len(next) < shownLayers
 			}
-			rest := url[min(len(url), len("https://")):]
+			_, rest, _ := strings.Cut(url, "/")
+			rest = strings.TrimPrefix(rest, "/")
 			n := hostLen(rest)
 			if target := shapeTarget(strings.ToLower(rest[:n]), rest[n:]); target != "" && !leads(target) {
 				break
 			}
-			inner(rest, leads)
+			if host := strings.ToLower(rest[:n]); domain != s.traits.from || redirects(host, rest[n:]) {
+				inner(rest, leads)
+			}
 			if found {
 				return true
 			}

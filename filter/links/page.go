@@ -37,11 +37,12 @@ type page struct {
 	buf    []byte // a value with its character references decoded
 	href   []byte // of the tag that is being read; empty: none
 	anchor struct {
-		open bool
-		href []byte
-		text []byte
-		long bool // text is cut
-		logo bool // it has a picture that may be one
+		open           bool
+		href           []byte
+		text           []byte
+		long           bool // text is cut
+		hidden, filled bool // by its own style; with a picture or a visible character
+		logo           bool // it has a picture that may be one
 	}
 	file     []byte      // the whole markup, if people open the page as a file
 	size     int         // octets of markup
@@ -159,6 +160,7 @@ func (p *page) plainText(z *tokenizer, b []byte, ascii bool) {
 		p.view.AddText(b)
 		p.hasText = p.hasText || !p.anchor.open && notBlank.Find(b) < len(b)
 	}
+	p.anchor.filled = p.anchor.filled || p.anchor.open && z.depth == 0 && bytes.ContainsFunc(b, isVisible)
 	if p.anchor.open && z.depth == 0 && !p.anchor.long {
 		n := min(len(b), anchorText-len(p.anchor.text))
 		p.anchor.text = append(p.anchor.text, b[:n]...)
@@ -168,6 +170,10 @@ func (p *page) plainText(z *tokenizer, b []byte, ascii bool) {
 	if !ascii || !p.words.addASCII(b) {
 		p.words.add(b)
 	}
+}
+
+func isVisible(r rune) bool {
+	return r > ' ' && r <= '~' || unicode.In(r, unicode.L, unicode.N, unicode.P, unicode.S) && !unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r)
 }
 
 // fewLetters is the least text of a page that is more than a picture: 100 octets. A short answer
@@ -213,9 +219,7 @@ func countBlanks(x uint64) int {
 }
 
 // isMail reports whether mail programs show the page with the message, not as a file.
-func (p *page) isMail() bool {
-	return p.part.MIME != nil && !p.part.MIME.Attached && len(p.part.Names) == 0
-}
+func (p *page) isMail() bool { return !visible.IsFile(p.part) }
 
 // isRead reports whether the text counts for the traits of hidden text and wording. A text that may
 // be in several charsets counts once.
@@ -242,7 +246,7 @@ func (p *page) tag(z *tokenizer) {
 	}
 	if p.anchor.open && z.depth == 0 && string(z.tag.get()) == "img" {
 		p.picture, p.pictureFirst = max(p.picture, p.styled.extent.classify()), p.pictureFirst || !p.hasText
-		p.anchor.logo = p.picture < large
+		p.anchor.logo, p.anchor.filled = p.picture < large, true
 	}
 	if z.kind&anchorKind == 0 || z.depth > 0 {
 		return
@@ -251,7 +255,8 @@ func (p *page) tag(z *tokenizer) {
 	if z.end {
 		p.unused()
 	} else if len(p.href) > 0 {
-		p.anchor.open, p.anchor.logo = true, false
+		p.anchor.open, p.anchor.logo, p.anchor.filled = true, false, false
+		p.anchor.hidden = !p.view.IsStopped() && (p.styled.Style.Hiding|p.styled.Hints.Hiding)&(css.Display|css.Visibility|css.Opacity) != 0
 		p.anchor.href, p.href = p.href, p.anchor.href[:0]
 	}
 }
@@ -268,7 +273,7 @@ func (p *page) endWord(z *tokenizer) {
 // unused handles an href without an anchor: its tag was not closed, or is a closing one.
 func (p *page) unused() {
 	if len(p.href) > 0 {
-		p.s.take(p.place(p.base), p.href, 0)
+		p.link(p.href)
 		p.href = p.href[:0]
 	}
 }
@@ -285,7 +290,7 @@ func (p *page) endAnchor() {
 		shown = p.showsAddress(bytes.TrimSpace(a.text))
 	}
 	at := p.place(p.base)
-	at.anchor = true
+	at.anchor, at.decoy = true, a.hidden || !a.filled
 	var domain string
 	if shown == nil {
 		domain = p.s.take(at, a.href, 0)
@@ -294,13 +299,15 @@ func (p *page) endAnchor() {
 	}
 	t := &p.s.traits
 	if domain != "" && domain == t.from && p.isMail() { // take looks at an address once, and the text version has it first
-		t.sum.AddLink(sums.Link{Host: domain, Domain: domain}, t.from, t.sites)
+		t.sum.AddLink(sums.Link{Host: domain, Domain: domain, Decoy: at.decoy}, t.from, t.sites)
 	}
 	switch {
 	case domain == "" || !p.isMail():
 	case p.s.isOwn(domain):
-		t.inward = true
-	case domain != t.from && p.isSignature():
+		t.inward = t.inward || !at.decoy
+	case at.decoy && domain != t.from:
+		t.blank = domain
+	case at.decoy, domain != t.from && p.isSignature():
 	default:
 		if t.anchors <= fewLinks {
 			t.ownLinks.add(a.href, domain, t.from, shown != nil)
@@ -309,7 +316,7 @@ func (p *page) endAnchor() {
 			p.view.Release()
 		}
 		if shown == nil || t.sum.Misleads {
-			t.addTarget(domain)
+			addOnce(t.targets[:], domain)
 		}
 	}
 	a.text, a.long = a.text[:0], false
@@ -445,8 +452,10 @@ func (p *page) load(v []byte) {
 	p.s.take(at, v, 0)
 }
 
-// link handles an address from an attribute.
-func (p *page) link(v []byte) { p.s.take(p.place(p.base), v, 0) }
+// link handles an address from an attribute that is not known to be that of an anchor.
+func (p *page) link(v []byte) {
+	p.s.take(place{part: p.part, page: p, base: p.base, decoy: true}, v, 0)
+}
 
 // place returns the place of a link in this page. Base is for relative addresses, and may be nil.
 func (p *page) place(base []byte) place { return place{part: p.part, page: p, base: base} }

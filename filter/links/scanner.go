@@ -18,7 +18,7 @@ type scanner struct {
 
 	canon      canon
 	pages      []*page               // open
-	seen       map[string]bool       // each canonical address, and whether it was passive at all its places
+	seen       map[string]int8       // each canonical address, with the greatest reach of its places
 	hosts      map[string]*knownHost // by name
 	notes      [ruleCount]note
 	pending    bool // there are notes to publish
@@ -55,8 +55,21 @@ type place struct {
 	base []byte // completes relative addresses
 	// passive: the address is that of a picture, a style or a script, which readers cannot click.
 	passive bool
+	// decoy: perhaps no reader gets there, as by an empty anchor or a parameter. It can count against a message, but never for it.
+	decoy   bool
 	anchor  bool // the address is that of page.anchor
 	written bool // it is part of the text
+}
+
+// reach is greater the surer it is that readers get to an address.
+func (at place) reach() int8 {
+	switch {
+	case at.passive:
+		return 0
+	case at.decoy:
+		return 1
+	}
+	return 2
 }
 
 func (s *scanner) Write([]byte) {}

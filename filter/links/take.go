@@ -43,14 +43,14 @@ func (s *scanner) take(at place, raw []byte, t tricks) string {
 // before. If readers can click it now and could not before, it is examined again.
 func (s *scanner) recall(at place, depth int) (domain string, ok bool) {
 	c := &s.canon
-	passive, ok := s.seen[string(c.out)]
+	reach, ok := s.seen[string(c.out)]
 	if !ok {
 		return "", false
 	}
 	host := s.findHost()
-	if passive && !at.passive {
+	if reach < at.reach() {
 		url := string(c.out)
-		s.seen[url] = false
+		s.seen[url] = at.reach()
 		s.look(at, host, url[c.hostEnd:], string(c.fragment), depth)
 	}
 	return host.domain, true
@@ -95,7 +95,7 @@ func (s *scanner) resolve(at place, raw []byte) bool {
 	if !c.absolute(raw, n) {
 		// ms-word:ofe|u|https://…, view-source:https://…
 		if _, lenient := special(name); !lenient {
-			s.unwrap(at, string(raw[n+1:]), "", 1)
+			s.unwrap(at, "", string(raw[n+1:]), "", 1)
 		}
 		return false
 	}
@@ -158,7 +158,7 @@ func (s *scanner) add(at place, depth int) string {
 	host := s.findHost()
 	domain := host.domain
 	url := string(c.out)
-	s.seen[url] = at.passive
+	s.seen[url] = at.reach()
 	rest, fragment, name := url[c.hostEnd:], string(c.fragment), c.tricks&inUnicode != 0
 	filter.Links.Publish(s.ch, filter.Link{URL: url, Host: host.name, Domain: domain})
 	if name && confusing(host.name) {

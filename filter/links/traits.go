@@ -38,6 +38,7 @@ type traits struct {
 	hrefs   [fewLinks + 1]uint64 // their hashes
 	secure  bool                 // one uses https
 	targets [fewLinks]string     // the first registered domains of anchors that do not show their address
+	blank   string               // the registered domain of an empty anchor, which counts if there is no other
 	inward  bool                 // one leads to the reader's own, and is not among the others
 
 	ownLinks    ownLinks
@@ -151,17 +152,17 @@ func (t *traits) countAnchor(href, base []byte) {
 	}
 }
 
-// addTarget notes the registered domain of an anchor that does not show its address.
-func (t *traits) addTarget(domain string) {
-	if free := slices.Index(t.targets[:], ""); free >= 0 && !slices.Contains(t.targets[:], domain) {
-		t.targets[free] = domain
+// addOnce puts a domain into the first free place of a list, unless that has it.
+func addOnce(list []string, domain string) {
+	if free := slices.Index(list, ""); free >= 0 && !slices.Contains(list, domain) {
+		list[free] = domain
 	}
 }
 
 // site counts a link that readers can click, and notes whether it leads to a shortener, to free
 // hosting or to a cheap domain.
 func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
-	if depth == 1 {
+	if depth == 1 && !at.decoy {
 		s.traits.clickable++
 	}
 	if form := gateway.FormAt(h.name); form != 0 && h.domain != s.traits.from && namesTarget(h.name, rest) {
@@ -172,7 +173,7 @@ func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
 	}
 	isOwn := s.isOwn(h.domain)
 	if at.page != nil && at.page.isMail() && (!isOwn || h.domain == s.traits.from) {
-		s.traits.sum.AddLink(sums.Link{Host: h.name, Domain: h.domain, Rest: rest, Written: at.written}, s.traits.from, s.traits.sites)
+		s.traits.sum.AddLink(sums.Link{Host: h.name, Domain: h.domain, Rest: rest, Written: at.written, Decoy: at.decoy}, s.traits.from, s.traits.sites)
 	}
 	if isOwn {
 		return
@@ -183,7 +184,8 @@ func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
 	}
 	k := s.kindOf(h)
 	s.traits.sum.AddTarget(h.name, h.domain, k&(sites.Short|sites.Hosting) != 0)
-	if t := &s.traits; (k != 0 || t.isLetter()) && sums.IsForm(h.name, rest) {
+	s.traits.rented = s.traits.rented || k&(sites.Short|sites.Hosting) != 0 && !at.decoy
+	if t := &s.traits; (k != 0 || t.isLetter()) && !at.decoy && sums.IsForm(h.name, rest) {
 		if t.form = true; k&(sites.Short|sites.Hosting) != 0 {
 			t.hostedForm = at.part
 		}
@@ -260,12 +262,14 @@ func (s *scanner) judgeTraits() {
 	if t.inPDF != "" && !t.mixedPDF && t.inPDF != t.from && !s.isOwn(t.inPDF) && t.anchors == 0 && t.wording.Length() < fewWords {
 		s.note(onlyInPDF, place{}, "")
 	}
+	if t.anchors == 0 { // a style can make it fill the page
+		t.targets[0] = t.blank
+	}
 	// Beside another doubtful link, a form may be a decoy.
 	if t.hostedForm != nil && s.notes[hosted].state|s.notes[madeUp].state|s.notes[shortened].state|s.notes[cheap].state != 0 {
 		s.note(hosted, place{part: t.hostedForm}, "")
 		t.form, t.hostedForm = false, nil
 	}
-	t.rented = t.hostedForm != nil || s.notes[hosted].state == noted || s.notes[shortened].state == noted
 	for _, r := range [...]int{hosted, madeUp, shortened, cheap, hiddenText, onlyInPDF} {
 		s.publishIf(s.notes[r].state == noted, r, s.notes[r].part)
 	}

@@ -19,6 +19,7 @@ type Link struct {
 	Host, Domain string // the latter is registered
 	Rest         string // path and query
 	Written      bool   // it is part of the text, not the target of an anchor
+	Decoy        bool   // perhaps no reader gets there
 
 	isForeign bool // a counter says that it leads to another site than From's
 }
@@ -40,9 +41,11 @@ func (s *Sum) AddLink(l Link, from string, known *sites.List) {
 	w := &s.ways
 	l.isForeign = slices.Contains(namingCounters, l.Domain) && !strings.Contains(strings.ToLower(l.Rest), from)
 	switch w.sites = known; {
-	case slices.ContainsFunc(w.others, func(other Link) bool { return other.Host == l.Host && other.isForeign == l.isForeign }):
+	case slices.ContainsFunc(w.others, func(other Link) bool {
+		return other.Host == l.Host && other.isForeign == l.isForeign && (l.Decoy || !other.Decoy)
+	}):
 	case l.Domain == from || known.ShareBrand(from, l.Domain):
-		w.home, w.written = w.home || !l.Written, w.written || l.Written
+		w.home, w.written = w.home || !l.Written && !l.Decoy, w.written || l.Written && !l.Decoy
 	case len(w.others) <= mostSites:
 		w.others = append(w.others, l)
 	}
@@ -57,7 +60,7 @@ func (s *Sum) HasOwnLink(p Proof) bool {
 
 // LeadsHome reports whether a link leads to the sender's site. Call it when the message has ended.
 func (s *Sum) LeadsHome(p Proof) bool {
-	return s.HasOwnLink(p) || slices.ContainsFunc(s.ways.others, func(l Link) bool { return s.isCounted(l, p) })
+	return s.HasOwnLink(p) || slices.ContainsFunc(s.ways.others, func(l Link) bool { return !l.Decoy && s.isCounted(l, p) })
 }
 
 // IsNotice reports whether a message stays home, and the name in From fits its domain.

@@ -30,6 +30,10 @@ type Sum struct {
 	// Misleads reports that an anchor shows another site than it leads to, so that an address in the text proves nothing.
 	// Package links sets it.
 	Misleads bool
+	// Sites are the first registered domains of links and pictures. Decoys reports that there are others, which no reader may
+	// get to. Package links sets both.
+	Sites  [3]string
+	Decoys bool
 	// Urges reports that the text has a few phrases of fraud. Package links sets it when the message has ended.
 	Urges bool
 

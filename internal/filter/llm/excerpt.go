@@ -104,6 +104,7 @@ type Message struct {
 	hasParent, hasThread    bool // by In-Reply-To, and by References
 	isNotice                bool // a delivery report, a read receipt or an absence notice
 	hosts, files            []string
+	mayBeFile               bool // the text is that of a part with a name, and further parts may follow
 	body                    visible.Body
 	plain, page             text
 }
@@ -142,7 +143,16 @@ func (x *Message) Field(p *filter.Part, f mime.Field) {
 }
 
 // OpenPart notes the names of the message's own attachments, but not those of the pictures in its page.
+// The text of a part with a name is kept only if no other follows.
 func (x *Message) OpenPart(p *filter.Part) {
+	if p.MIME != nil && p.MIME.View == 0 && !p.Made && !visible.IsMargin(p) {
+		if x.mayBeFile {
+			x.plain.reset()
+			x.page.reset()
+			x.hosts = nil
+		}
+		x.mayBeFile = len(p.Names) > 0 && x.body.Shows(p) && p.Parent != nil && p.Parent.Kind == mime.Multipart
+	}
 	if len(p.Names) == 0 || len(x.files) == mostFiles || p.MIME == nil || p.Made {
 		return
 	}
@@ -160,11 +170,11 @@ func (x *Message) addLink(l visible.Link) {
 	}
 }
 
-func (*Message) Write([]byte)                  {}
-func (*Message) PartData(*filter.Part, []byte) {}
-func (*Message) ClosePart(*filter.Part)        {}
-func (*Message) IsReady() bool                 { return true }
-func (*Message) Finish(context.Context) error  { return nil }
+func (*Message) Write([]byte)                   {}
+func (*Message) PartData(*filter.Part, []byte)  {}
+func (*Message) ClosePart(*filter.Part)         {}
+func (*Message) IsReady() bool                  { return true }
+func (x *Message) Finish(context.Context) error { x.mayBeFile = false; return nil }
 
 func (x *Message) Close() {
 	x.plain.reset()
@@ -207,7 +217,7 @@ func (x *Message) Excerpt(authenticated bool, recipients ...string) string {
 	}
 	e.Subject = m.hide(clean(subject), subjectLength)
 	// One sign of a bounce is enough to keep back what it may quote.
-	if !x.module.Model.settings.HeaderOnly && !x.isNull && !x.header.IsBounce(sender.ReadFrom(x.from), true) {
+	if !x.module.Model.settings.HeaderOnly && !x.mayBeFile && !x.isNull && !x.header.IsBounce(sender.ReadFrom(x.from), true) {
 		e.Text = m.hide(x.readShown(), textLength)
 		for _, host := range x.hosts {
 			e.Hosts = append(e.Hosts, hideNumber(defuse(keepEnd(host, nameLength))))

@@ -229,3 +229,24 @@ func FuzzExcerpt(f *testing.F) {
 		}
 	})
 }
+
+func TestNamedPartIsSentOnlyIfItIsTheOnlyOne(t *testing.T) {
+	const named, mixed = "Content-Type: text/plain; name=a.txt\n\nSend money\n", "Content-Type: multipart/mixed; boundary=b\n\n--b\n"
+	for _, c := range []struct {
+		body, want string
+		early      bool
+	}{
+		{named, "Send money", false},
+		{named, "Send money", true},
+		{mixed + named + "--b--\n", "Send money", false},
+		{mixed + named, "", true},
+		{"Content-Disposition: attachment\n" + named, "", false},
+		{mixed + named + "--b\n" + named + "--b--\n", "", false},
+		{mixed + named + "--b\n\nHello\n--b--\n", "Hello", false},
+		{mixed + "\nHello\n--b\n" + named + "--b--\n", "Hello", false},
+	} {
+		if got, _ := (reading{early: c.early}).read(t, "Subject: a\n"+c.body+strings.Repeat("\n", 2100)); got.Text != c.want {
+			t.Errorf("%+v: %q", c, got.Text)
+		}
+	}
+}

@@ -32,9 +32,8 @@ type excerpt struct {
 	collapsed            words // of pages
 	shown                int   // length of the excerpt without that
 
-	body    visible.Body
-	answers bool // the header says that it is a reply
-	listed  bool // the header says that the reader can unsubscribe
+	body   visible.Body
+	listed bool // the header says that the reader can unsubscribe
 }
 
 var (
@@ -54,8 +53,6 @@ func (x *excerpt) Field(p *filter.Part, f mime.Field) {
 	case is("Subject"):
 		var space [2 * subjectSize]byte
 		x.addSubject(lookalike.Fold(mime.AppendWords(space[:0], f.Value[:min(len(f.Value), encodedSize)])))
-	case is("In-Reply-To"), is("References"):
-		x.answers = true
 	case is("List-Unsubscribe"), is("List-Post"):
 		x.listed = x.listed || filter.CanLeave(f)
 	}

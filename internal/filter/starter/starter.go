@@ -65,7 +65,6 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 	s := scanners.Get().(*scanner)
 	s.channel, s.envelope, s.proven = ch, e, m.Proven
 	s.excerpt.open(ch)
-	filter.Links.Subscribe(ch, s.addLink)
 	sender.Described.Subscribe(ch, s.describe)
 	sender.Placed.Subscribe(ch, s.place)
 	return s
@@ -80,8 +79,6 @@ type scanner struct {
 type judging struct {
 	channel   *filter.Channel
 	envelope  *filter.Envelope
-	sites     [fewSites]string
-	spread    bool // links lead to more sites than those
 	described sender.Description
 	proven    string // Module.Proven
 	opinion
@@ -91,16 +88,6 @@ type judging struct {
 }
 
 var scanners = sync.Pool{New: func() any { return new(scanner) }}
-
-func (s *scanner) addLink(l filter.Link) {
-	for i, site := range s.sites {
-		if site == "" || site == l.Domain {
-			s.sites[i] = l.Domain
-			return
-		}
-	}
-	s.spread = true
-}
 
 func (s *scanner) describe(d sender.Description) { s.described = d }
 
@@ -147,7 +134,7 @@ func (s *scanner) judge() {
 // the fields of a reply or a list, so a reply must quote, and somebody must answer for a list.
 func (s *scanner) findExcuse() string {
 	switch from := &s.placing; {
-	case s.answers && s.body.Quotes:
+	case s.described.Reply:
 		return "it is a reply"
 	case s.described.Demand && (from.Name != "" || !from.Outside):
 		return "it is a formal demand"
@@ -157,13 +144,13 @@ func (s *scanner) findExcuse() string {
 		return ""
 	case s.listed && (from.Proven() != "" || !from.Outside):
 		return "its reader can unsubscribe"
-	case s.spread && (s.described.Home || s.described.Clickable > fewSites): // not by pictures and fonts alone
+	case s.described.Sites[fewSites] != "" && (s.described.Home || s.described.Clickable > fewSites): // not by pictures and fonts alone
 		return "it links to many sites"
 	case from.Name != "" && !strings.Contains(from.Name, "@") && (s.described.Home || s.described.OwnPicture):
 		return "it links to its authenticated sender"
 	case s.described.Relayed:
 		return "it was passed on, and links only to its sender"
-	case from.Name != "" && !strings.Contains(from.Name, "@") && s.sites[1] == "" && s.isRecipients(s.sites[0]):
+	case from.Name != "" && !strings.Contains(from.Name, "@") && s.described.Sites[1] == "" && s.isRecipients(s.described.Sites[0]):
 		return "it links only to the recipient's site, as a form does"
 	case from.Client.IsPrivate():
 		return "it comes from a private network"

@@ -1,6 +1,7 @@
 package visible
 
 import (
+	"cmp"
 	"strings"
 
 	"sluice/filter"
@@ -42,10 +43,27 @@ func (b *Body) Shows(p *filter.Part) bool {
 	if p.MIME == nil || !strings.HasPrefix(p.MIME.Type, "text/") || p.MIME.Type == "text/calendar" || p.Reading != 0 || p.Made {
 		return false
 	}
-	if b.Strict && (len(p.Names) > 0 || p.MIME.Type != "text/plain" && p.MIME.Type != "text/html") {
+	if b.Strict && (IsFile(p) || p.MIME.Type != "text/plain" && p.MIME.Type != "text/html") {
 		return false
 	}
 	return !IsMargin(p) && IsInBody(p)
+}
+
+// IsFile reports whether mail programs offer a part as a file. They show the text with which a message begins, and its
+// alternatives, whatever name it has.
+func IsFile(p *filter.Part) bool {
+	if p.MIME == nil || p.MIME.Attached || len(p.Names) == 0 {
+		return p.MIME == nil || p.MIME.Attached
+	}
+	path := p.Path
+	if isAlternative(p) {
+		path = p.Parent.Path
+	}
+	return p.MIME.Type != "text/plain" && p.MIME.Type != "text/html" || strings.ReplaceAll("."+cmp.Or(path, "1"), ".1", "") != ""
+}
+
+func isAlternative(p *filter.Part) bool {
+	return p.Parent != nil && p.Parent.MIME != nil && p.Parent.MIME.Type == "multipart/alternative"
 }
 
 // IsMargin reports whether a part is the text before or after all parts of a multipart.
@@ -70,8 +88,7 @@ func (b *Body) addShown(t filter.ShownText) {
 		return
 	}
 	b.Plain.Collect(t.Text)
-	parent := t.Part.Parent
-	b.alternative = b.alternative || parent != nil && parent.MIME != nil && parent.MIME.Type == "multipart/alternative"
+	b.alternative = b.alternative || isAlternative(t.Part)
 }
 
 func (b *Body) addVisible(piece Piece) {
