@@ -14,6 +14,7 @@ import (
 
 	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
+	"sluice/internal/filter/tally"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -190,6 +191,23 @@ func TestStoryQuotesOnlyServers(t *testing.T) {
 			t.Errorf("quarantined at %s: %s", server, page)
 		}
 	}
+}
+
+func TestLinesOfAStoryAddUp(t *testing.T) {
+	w, help := newSearchWorld(t)
+	o := outcome(0, "4F4HGT0NQ0Y6E.1", "delivered", "ann@partner.test", "eva@school.test")
+	o.Score, o.To[0].Score, o.Excused = 1.4, 1.4, []tracking.Finding{{Rule: "text.stock", Note: tally.Note{Given: 3.5, Why: "known"}}}
+	o.Findings = []tracking.Finding{
+		{Rule: "links.elsewhere", Score: 0.4, Note: tally.Note{Given: 1.6, Why: tally.LayoutCap}},
+		{Rule: "links.short", Score: 1.2, Note: tally.Note{Given: 1.2, Why: tally.Shadow}},
+	}
+	w.ring.Add(o)
+	wantTexts(t, text(help.get("/mail/"+o.ID)), []string{"Signs of layout count 1.6 at most", "Does not apply, as the sender is known.", "<b>0.4</b>"})
+	answer := text(help.send("GET", "/mail/"+o.ID, ""))
+	describedBy(t)(question{method: "GET", path: "/mail/{id}"}, "200", answer)
+	wantTexts(t, answer, []string{
+		`"links.elsewhere","given":1.6,"counted":0.4,`, `"links.short","given":1.2,"counted":0,`, `"text.stock","given":3.5,"counted":0,`, `"rule":"","given":0,"counted":1,`,
+	})
 }
 
 func TestStoryNamesTheFile(t *testing.T) {

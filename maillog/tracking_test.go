@@ -53,6 +53,7 @@ func TestTrackedOutcome(t *testing.T) {
 	}
 	// Outgoing mail has more, and its replies lose their addresses.
 	rec.Route, rec.Relay, rec.Signed = policy.OutgoingRoute, "office", true
+	rec.Excused = []policy.Finding{{Rule: "text.stock"}}
 	rec.Forwarded, rec.Origin = true, "4F4HGT0NQ0Y68.1"
 	rec.Duplicate, rec.ReleaseOf, rec.Given = true, "4F4HGT0NQ0Y67.1", rec.From
 	rec.Recipients[0].Reply, rec.Recipients[0].TLS = "250 2.1.5 <canary.to@y.test> ok", "dane"

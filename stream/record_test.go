@@ -146,7 +146,7 @@ func TestRecordSaysWhomAFindingIsAbout(t *testing.T) {
 		if err := list.Add("x.test"); err != nil {
 			t.Fatal(err)
 		}
-		all.Rules = map[string]policy.RuleSetting{literal.RuleGTUBE: {Action: new(policy.Deliver)}}
+		all.Rules = map[string]policy.RuleSetting{literal.RuleGTUBE: {Action: new(policy.Deliver)}, policy.RuleAllow: {Score: new(-1.0)}}
 		all.Mailboxes = map[string]policy.Level{"a@y.test": {Block: &list}, "c@y.test": {Allow: &list}}
 	}))
 	queue("Subject: x\r\n\r\n"+literal.GTUBE()+"\r\n", "a@y.test", "b@y.test", "c@y.test").attempt(s, false)
