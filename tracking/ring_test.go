@@ -23,7 +23,7 @@ func full() *Outcome {
 			{Address: "bob@school.test", Tenant: "club", Code: 250, Verdict: "held", Rule: "list.block", Score: -3, Weight: policy.Weight{Action: policy.Discard, Least: policy.Reject, Exempt: true, Sensitivity: 0.7}},
 		},
 		Size: 48123, Verdict: "rejected", Rule: "antivirus.heuristic", Score: 15.4, Threshold: 15, Tagged: true,
-		Findings: []Finding{{"antivirus", "antivirus.heuristic", 3, "clamav-1", "offer.html"}, {"headers", "headers.no_date", 1.5, "", ""}},
+		Findings: []Finding{{Module: "antivirus", Rule: "antivirus.heuristic", Score: 3, Detail: "clamav-1", File: "offer.html"}, {Module: "headers", Rule: "headers.no_date", Score: 1.5}},
 		Code:     550, Enhanced: "5.7.1", Server: "192.0.2.7:25", Reply: "250 2.0.0 Ok",
 		Hold: "0123456789abcdef0123456789abcdef", HeaderFrom: "Jo <jo@partner.test>", Subject: "Grüße",
 	}
