@@ -16,8 +16,7 @@ import (
 
 // traitRules are traits of phishing: honest mail has one now and then, and phishing has several at
 // once. A score is about half the logarithm of the factor by which a rule finds phishing more
-// often than good mail, and less for rules that often match together. README.md has the rates. Of
-// several rules with the same cause only the first counts.
+// often than good mail, and less for rules that often match together. README.md has the rates.
 var traitRules = []rule{
 	{named("headers.from_brand"), func(m *message) (string, bool) { return m.brandInName, m.brandInName != "" }},
 	{named("headers.subject_brand"), func(m *message) (string, bool) { return m.brandInSubject, m.brandInSubject != "" }},

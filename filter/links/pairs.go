@@ -95,11 +95,10 @@ func (t *traits) leavesBrand() bool {
 
 // findExcuses returns the excuses that hold. People who answer each other may quote anything, and a known sender need not quote.
 func (t *traits) findExcuses(p sums.Proof) tally.Excuse {
-	form := t.hostedForm != nil && t.isCircular(p)
 	return tally.Known.If(p.KnowsAuthor()) | tally.Reply.If(t.isReply() || t.answers && p.KnowsAuthor()) |
 		tally.Bulk.If(t.listed && p.BelievesList()) | tally.Notice.If(len(t.called) > 0 && t.sum.IsNotice(p)) |
 		tally.Invitation.If(t.invites) | tally.Demand.If(t.isDemand()) | tally.Application.If(t.isApplication()) |
-		tally.Form.If(form) | tally.SameLink.If(t.rented && t.writesOpenly(p) && !form) |
+		tally.Form.If(t.hostedForm != nil && t.isCircular(p)) |
 		tally.Calendar.If(t.invites && slices.ContainsFunc(t.targets[:], p.Authenticates)) // such a service cannot sign for its user
 }
 

@@ -29,12 +29,9 @@ type Cause uint8
 
 // The causes.
 const (
-	FromDomain Cause = 1 << iota
-	Writing
-	Program
+	Writing Cause = 1 << iota
 	LinkHost
 	Phrases
-	ManyPhrases
 )
 
 // An Excuse is a set of facts about a message with which honest mail breaks some rules.
@@ -54,7 +51,6 @@ const (
 	Invitation
 	Calendar
 	Form
-	SameLink
 	Demand
 	Application
 	Believed // From is authenticated, or nothing is checked. It is only the condition of the cap Layout
@@ -76,7 +72,6 @@ var excuses = [...]struct {
 	{"invitation", "an invitation names its guest"},
 	{"calendar", "an invitation links to the service that has sent it"},
 	{"form", "an authenticated sender links to a form, with no sign of fraud"},
-	{"same_link", "links.hosting or links.short has counted an authenticated sender's link"},
 	{"demand", "the text is a formal demand"},
 	{"application", "the text is a job application"},
 }
