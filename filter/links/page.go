@@ -305,8 +305,8 @@ func (p *page) endAnchor() {
 	case domain == "" || !p.isMail():
 	case p.s.isOwn(domain):
 		t.inward = t.inward || !at.decoy
-	case at.decoy && domain != t.from:
-		t.blank = domain
+	case at.decoy && (t.blank.href == "" || t.blank.domain == t.from && domain != t.from):
+		t.blank.domain, t.blank.href = domain, string(a.href)
 	case at.decoy, domain != t.from && p.isSignature():
 	default:
 		if t.anchors <= fewLinks {

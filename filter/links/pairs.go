@@ -126,7 +126,7 @@ func (s *scanner) judgeSender() {
 	s.publishIf(t.isThrowaway() && t.ownLinks.direct && !t.secure, throwawaySite, nil)
 	s.publishIf(away && t.anchors <= fewLinks && !t.listed && (t.sum.ClaimsOwn || t.leavesBrand() && !t.sum.Invites(p)), borrowedName, nil)
 	s.publishIf(t.freePicture && t.hidesAddress() && !t.home, freePicture, nil)
-	s.publishIf(t.sum.ClaimsReply && !t.quote.found && (!t.hidesAddress() || t.anchors == 0), falseReply, nil)
+	s.publishIf(t.sum.ClaimsReply && !t.quote.found && (!t.hidesAddress() || t.onlyBlank), falseReply, nil)
 	s.publishIf(away && lone, lonePage, nil)
 	s.publishIf(away && !lone, elsewhere, nil)
 	sender.Described.Publish(s.ch, sender.Description{

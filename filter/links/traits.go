@@ -33,13 +33,13 @@ type traits struct {
 	plain     int // octets of plain text that the message shows
 
 	// Of the pages that are shown, not of files.
-	letters int                  // octets of text that are not blank, up to visible.Exact, of the page with most
-	anchors int                  // with different addresses, up to one more than fewLinks
-	hrefs   [fewLinks + 1]uint64 // their hashes
-	secure  bool                 // one uses https
-	targets [fewLinks]string     // the first registered domains of anchors that do not show their address
-	blank   string               // the registered domain of an empty anchor, which counts if there is no other
-	inward  bool                 // one leads to the reader's own, and is not among the others
+	letters int                           // octets of text that are not blank, up to visible.Exact, of the page with most
+	anchors int                           // with different addresses, up to one more than fewLinks
+	hrefs   [fewLinks + 1]uint64          // their hashes
+	secure  bool                          // one uses https
+	targets [fewLinks]string              // the first registered domains of anchors that do not show their address
+	blank   struct{ domain, href string } // of an empty anchor, which counts if there is no other
+	inward  bool                          // one leads to the reader's own, and is not among the others
 
 	ownLinks    ownLinks
 	freePicture bool // one is loaded from a service where anybody can put it
@@ -51,6 +51,7 @@ type traits struct {
 	// These are known at the end.
 	home          bool // a link leads to the sender's site
 	rented        bool // one has points for leading to free hosting or a shortener
+	onlyBlank     bool // all anchors are empty
 	ended, judged bool
 	falseInvoice  bool
 	inDocument    ruleSet // the rules that the words of a PDF break
@@ -262,8 +263,11 @@ func (s *scanner) judgeTraits() {
 	if t.inPDF != "" && !t.mixedPDF && t.inPDF != t.from && !s.isOwn(t.inPDF) && t.anchors == 0 && t.wording.Length() < fewWords {
 		s.note(onlyInPDF, place{}, "")
 	}
-	if t.anchors == 0 { // a style can make it fill the page
-		t.targets[0] = t.blank
+	if t.onlyBlank = t.anchors == 0 && t.blank.href != ""; t.onlyBlank { // a style can make it fill the page
+		t.ownLinks.add([]byte(t.blank.href), t.blank.domain, t.from, false)
+		if t.countAnchor([]byte(t.blank.href), nil); t.ownLinks.others {
+			t.targets[0] = t.blank.domain
+		}
 	}
 	// Beside another doubtful link, a form may be a decoy.
 	if t.hostedForm != nil && s.notes[hosted].state|s.notes[madeUp].state|s.notes[shortened].state|s.notes[cheap].state != 0 {
