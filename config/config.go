@@ -147,7 +147,7 @@ type Console struct {
 	Sender    string        `key:"sender" check:"address" restart:"yes" doc:"Address that digests and sign-in links come from. Unset: filter@ followed by hostname."`
 	Operators []string      `key:"operators" check:"address" doc:"Addresses of those who may see and change everything."`
 	Notify    bool          `key:"notify" default:"true" doc:"Mail the operators when a problem begins, once a day while it lasts, and when it ends. See monitoring.md."`
-	Webhook   Secret        `key:"webhook" doc:"URL that also gets problems and their end, as JSON for Slack, Mattermost or a program. It is shown nowhere, and can come from a file: ${file:PATH}. See monitoring.md#webhook."`
+	Webhook   Secret        `key:"webhook" doc:"URL that also gets problems and their end: Slack, Mattermost, Discord, Teams, Google Chat, ntfy, or a program that reads JSON. It is shown nowhere, and can come from a file: ${file:PATH}. See monitoring.md#webhook."`
 	Summary   bool          `key:"summary" default:"false" doc:"Mail the operators a summary of the week, on Monday at 08:00 in digest.zone."`
 	Tokens    []Token       `key:"tokens" doc:"Tokens for programs that use the API. They send Authorization: Bearer TOKEN."`
 }

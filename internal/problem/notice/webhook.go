@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -56,8 +55,8 @@ func (t Trial) String() string {
 
 // Try sends a test message.
 func (w *Webhook) Try(ctx context.Context, target, host string) Trial {
-	p, t := newPayload("test", host, time.Now()), Trial{Setting: "console.webhook", Works: true}
-	p.Text = "Test: Sluice on " + host + " reaches this webhook."
+	p := newPayload("test", host, time.Now(), chatText{head: "Test: Sluice on " + host + " reaches this webhook."})
+	t := Trial{Setting: "console.webhook", Works: true}
 	if err := w.post(ctx, target, p); err != nil {
 		t.Works, t.Problem = false, err.Error()
 	}
@@ -67,12 +66,13 @@ func (w *Webhook) Try(ctx context.Context, target, host string) Trial {
 func (w *Webhook) post(ctx context.Context, target string, p payload) error {
 	ctx, cancel := context.WithTimeout(ctx, postWait)
 	defer cancel()
-	body, _ := json.Marshal(p) // texts and times
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, target, bytes.NewReader(body))
+	u, err := url.Parse(target)
 	if err != nil {
 		return errors.New("its URL is not valid")
 	}
-	r.Header.Set("Content-Type", "application/json")
+	contentType, body := p.encode(u)
+	r, _ := http.NewRequestWithContext(ctx, http.MethodPost, target, bytes.NewReader(body)) // the URL is valid
+	r.Header.Set("Content-Type", contentType)
 	r.Header.Set("User-Agent", "Sluice")
 	client := http.Client{
 		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: w.dial, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10},

@@ -75,8 +75,8 @@ func TestWebhookIsTriedForAnHour(t *testing.T) {
 var chatMarkup = regexp.MustCompile("[`<>]|\\]\\(|://|(^|[^a-zA-Z0-9_])@[a-z]")
 
 func checkQuote(t *testing.T, text string) {
-	inner, isBlock := strings.CutPrefix(strings.TrimSuffix(quote(text), "```"), "```\n")
-	if !isBlock || chatMarkup.MatchString(inner) || len(inner) > maxQuoted+4 || utf8.ValidString(text) && !utf8.ValidString(inner) {
+	inner := quote(text, maxQuoted)
+	if chatMarkup.MatchString(inner) || len(inner) > maxQuoted+4 || !utf8.ValidString(inner) {
 		t.Errorf("%q gives %q", text, inner)
 	}
 }
@@ -91,8 +91,8 @@ func TestForeignWordsStayText(t *testing.T) {
 		}
 		checkQuote(t, text)
 	}
-	if plain := "452 4.3.1 Insufficient system storage & *more* for it@y.test\n"; !strings.Contains(quote(plain), plain) {
-		t.Error(quote(plain))
+	if plain := "452 4.3.1 Insufficient system storage & *more* for it@y.test\n"; !strings.Contains(quote(plain, maxQuoted), plain) {
+		t.Error(quote(plain, maxQuoted))
 	}
 }
 
