@@ -15,6 +15,7 @@ import (
 
 	"github.com/pires/go-proxyproto"
 
+	"sluice/internal/mail/proxyheader"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/wire"
@@ -107,12 +108,7 @@ func (u *session) appendXForward(b []byte) ([]byte, int) {
 // client it declares the connection our own.
 func proxyHeader(version byte, client *Client, ours *conn.Conn) ([]byte, error) {
 	if client == nil || !client.Addr.IsValid() || !client.Local.IsValid() {
-		h := proxyproto.HeaderProxyFromAddrs(version, ours.LocalAddr(), ours.RemoteAddr())
-		// QUIRK: Postfix refuses version 1's "PROXY UNKNOWN", so that version names our addresses.
-		if version == 2 {
-			h.Command = proxyproto.LOCAL
-		}
-		return h.Format()
+		return proxyheader.FormatOwn(version, ours.LocalAddr(), ours.RemoteAddr())
 	}
 	from := netip.AddrPortFrom(client.Addr.Addr().Unmap().WithZone(""), client.Addr.Port())
 	to := netip.AddrPortFrom(client.Local.Addr().Unmap().WithZone(""), client.Local.Port())

@@ -18,9 +18,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pires/go-proxyproto"
-
 	"sluice/dns"
+	"sluice/internal/mail/proxyheader"
 )
 
 // A server is the mail server behind Sluice, with the route's settings for it.
@@ -78,17 +77,9 @@ func probeServer(ctx context.Context, resolver *dns.Resolver, roots *x509.CertPo
 	return s, err
 }
 
-func (s *server) needsHeader() bool { return s.Identity == proxyV1 || s.Identity == proxyV2 }
+var proxyVersions = map[string]byte{proxyV1: 1, proxyV2: 2}
 
-// sendHeader declares the connection our own.
-func (s *server) sendHeader(conn net.Conn) error {
-	h := proxyproto.HeaderProxyFromAddrs(1, conn.LocalAddr(), conn.RemoteAddr())
-	if s.Identity == proxyV2 {
-		h.Version, h.Command = 2, proxyproto.LOCAL
-	}
-	_, err := h.WriteTo(conn)
-	return err
-}
+func (s *server) needsHeader() bool { return proxyVersions[s.Identity] != 0 }
 
 func (s *server) greet(ctx context.Context, roots *x509.CertPool, ip netip.Addr, port, hostname string) error {
 	ctx, cancel := context.WithTimeout(ctx, probeWait)
@@ -101,7 +92,11 @@ func (s *server) greet(ctx context.Context, roots *x509.CertPool, ip netip.Addr,
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
 	host, _, _ := net.SplitHostPort(s.Address)
 	if s.needsHeader() {
-		if err := s.sendHeader(conn); err != nil {
+		header, err := proxyheader.FormatOwn(proxyVersions[s.Identity], conn.LocalAddr(), conn.RemoteAddr())
+		if err == nil {
+			_, err = conn.Write(header)
+		}
+		if err != nil {
 			return err
 		}
 	}
