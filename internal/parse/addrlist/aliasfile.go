@@ -1,9 +1,12 @@
 package addrlist
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"sluice/policy"
 )
@@ -35,10 +38,24 @@ func (r *reader) readAliasEntry(line string) bool {
 		return false
 	}
 	isLabel := isFurtherHeading(name) || rankMailbox(name) > 0
+	if !isFurtherHeading(name) && strings.Count(targets, "@") > 1 && !strings.Contains(targets, ":") {
+		isLabel = false // "owner: ann@y.test, bea@y.test"
+	}
 	if hasAt := strings.Contains(targets, "@"); hasAt && (strings.Contains(name, "@") || isLabel && !r.isAliasFile) ||
 		strings.TrimSpace(targets) == "" && isLabel && !r.isAliasFile {
 		return false
 	}
+	targets, end := r.joinTargets(targets, 0)
+	if targets == "" && !r.isAliasFile && name != strings.ToLower(name) {
+		return false // a title
+	}
+	r.cursor, r.begun, r.isAliasFile = end, true, true
+	r.keepAlias(name+": "+targets, name, targets)
+	return true
+}
+
+// joinTargets adds the lines that continue an entry, which have more than indent blanks. It also returns their end.
+func (r *reader) joinTargets(targets string, indent int) (string, cursor) {
 	all, end := []string{cutAliasComment(targets)}, r.cursor
 	for ahead := r.cursor; ; {
 		raw, more := ahead.next()
@@ -47,17 +64,45 @@ func (r *reader) readAliasEntry(line string) bool {
 			continue
 		}
 		// A pasted text may be indented as a whole.
-		if _, _, isEntry := cutAliasName(next); !more || isEntry || raw[0] != ' ' && raw[0] != '\t' {
-			break
+		if _, _, isEntry := cutAliasName(next); !more || isEntry || countIndent(raw) <= indent {
+			return strings.TrimSpace(strings.Join(all, " ")), end
 		}
 		all, end = append(all, cutAliasComment(next)), ahead
 	}
-	if targets = strings.TrimSpace(strings.Join(all, " ")); targets == "" && !r.isAliasFile && name != strings.ToLower(name) {
-		return false // a title
+}
+
+func countIndent(raw string) int {
+	return utf8.RuneCountInString(raw[:len(raw)-len(strings.TrimLeftFunc(raw, unicode.IsSpace))])
+}
+
+// virtualKey matches the key of an entry of Postfix's virtual(5): an address, a name or a pattern. The group begins
+// its targets, which an arrow or a separator does not.
+var virtualKey = regexp.MustCompile(`^(?:[^\s,;|<>@]*@[^\s,;|<>@]+|[\pL][\pL\d._+-]*|/\S+)(?:\s+([\pL\d"<@_/\\#])|$)`)
+
+// joinVirtualEntry reads a line as Postfix reads its virtual table. It returns the line with a target that stands
+// below it, and why that is no alias of one mailbox, if so. Lines of other forms stay as they are.
+func (r *reader) joinVirtualEntry(line string) (string, Cause) {
+	m := virtualKey.FindStringSubmatch(line)
+	if m == nil {
+		return line, ""
 	}
-	r.cursor, r.begun, r.isAliasFile = end, true, true
-	r.keepAlias(name+": "+targets, name, targets)
-	return true
+	key, first := line[:len(m[0])-len(m[1])], cutAliasComment(line[len(m[0])-len(m[1]):])
+	if isRow := strings.Contains(first, "\t") && !strings.Contains(first, ",") || strings.Contains(first, ";"); isRow || arrows.Replace(first) != first {
+		return line, ""
+	}
+	if word, _, _ := strings.Cut(first, " "); !isLowerWord(key[:1]) && !strings.ContainsAny(key, "@/") && (!strings.Contains(word, "@") || word[0] == '<') {
+		return line, "" // "Front desk <info@y.test>, ann@y.test"
+	}
+	var targets string
+	targets, r.cursor = r.joinTargets(first, r.indent)
+	target, cause := SoleTarget(targets)
+	if first == "" && len(target) <= maxAddress {
+		line = strings.TrimSpace(strings.TrimSpace(key) + " " + target)
+	}
+	if cause == Unpaired {
+		return line, ""
+	}
+	return line, cause
 }
 
 // cutAliasComment removes what people and Sendmail put at the end of a line: a comment, or a backslash.
@@ -74,30 +119,29 @@ func cutAliasComment(line string) string {
 
 func (r *reader) keepAlias(entry, name, targets string) {
 	target, cause := SoleTarget(targets)
-	if cause == "" && r.Domain == "" && !(strings.Contains(name, "@") && strings.Contains(target, "@")) {
-		cause = NotAddress
-	}
-	if cause != "" {
-		r.leave(Note{Text: entry, Cause: cause})
+	target = strings.TrimSuffix(strings.ToLower(target), "@localhost")
+	p := person{further: r.completeName(name), main: r.completeName(target)}
+	if cause != "" || p.further == nil || p.main == nil {
+		r.withhold(p.further...)
+		r.leave(Note{Text: entry, Cause: cmp.Or(cause, NotAddress)})
 		return
 	}
-	var p person
-	for _, text := range []string{name, target} {
-		if !strings.Contains(text, "@") {
-			text, r.Completed = text+"@"+r.Domain, true
-		}
-		if _, err := policy.ParseMailbox(text); err != nil {
-			r.leave(Note{Text: entry, Cause: NotAddress})
-			return
-		}
-		t, ok := parseExact(text)
-		if !ok {
-			r.leave(Note{Text: entry, Cause: NotAddress})
-			return
-		}
-		p.further, p.main = p.main, []token{t}
-	}
+	r.Completed = r.Completed || !strings.Contains(name, "@") || !strings.Contains(target, "@")
 	r.takePerson(entry, p)
+}
+
+// completeName returns the address for a name of /etc/aliases, or nil.
+func (r *reader) completeName(name string) []token {
+	if !strings.Contains(name, "@") {
+		name += "@" + r.Domain
+	}
+	if _, err := policy.ParseMailbox(name); err != nil {
+		return nil
+	}
+	if t, ok := parseExact(name); ok {
+		return []token{t}
+	}
+	return nil
 }
 
 // SoleTarget returns the one name or address to which the right side of an entry of /etc/aliases leads, or else why
@@ -108,9 +152,6 @@ func SoleTarget(targets string) (target string, _ Cause) {
 		text = strings.TrimPrefix(text, `\`) // to Sendmail: the user, whatever aliases the name has
 		if inner := strings.Trim(text, `"`); len(inner) == len(text)-2 && !strings.ContainsAny(inner, ` "`) {
 			text = inner
-		}
-		if local, isHere := strings.CutSuffix(strings.ToLower(text), "@localhost"); isHere {
-			text = local
 		}
 		switch bare := strings.ToLower(strings.TrimLeft(text, `"`)); {
 		case strings.HasPrefix(bare, "|"), strings.HasPrefix(bare, "/"), strings.HasPrefix(bare, ":"), strings.HasPrefix(bare, "error:"):

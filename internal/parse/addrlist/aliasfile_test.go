@@ -43,6 +43,46 @@ func TestAliasFile(t *testing.T) {
 	}
 }
 
+// In these texts, "%" stands for "@y.test".
+func TestNoAliasTakesAnothersMail(t *testing.T) {
+	for _, c := range [][2]string{
+		// an alias that stands twice
+		{"x: ann, bea\nX: ann\ny: ann", "y>ann 1:two_mailboxes 2:twice"},
+		{"x: ann\n\"x\": |/bin/x", "1:twice 2:program"},
+		{"bea: bea\nbea: ann", "1:itself 2:twice"},
+		{"x: bea@@\nx% ann%", "1:not_address 2:twice"},
+		{"x% ann%, bea%\nx% ann%", "1:two_mailboxes 2:twice"},
+		{"x% bea\nx% ann%", "1:unpaired 2:twice"},
+		{"x% @z.test\nx% ann%", "1:not_address 2:twice"},
+		{"source,destination\nbea%,bea%\nbea%,ann%", "1:heading 2:itself 3:twice"},
+		{"address,goto,active\nx%,\"ann%,bea%\",1\nx%,ann%,1\ny%,bea%,0\ny%,ann%,1", "y>ann 1:heading 2:two_mailboxes 3:twice 4:off"},
+		{"alias;x%;True;ann%;bea%\nalias;x%;True;ann%", "1:two_mailboxes 2:twice"},
+		{"dn: cn=b\nmail: bea%\n\ndn: cn=a\nmail: ann%\nmailAlias: bea%", "1:no_alias 4:twice"},
+		// lines that continue an entry
+		{"x% ann%,\n# away\n\tbea%, cleo%\ny% ann%", "y>ann 1:two_mailboxes"},
+		{"x%\n  bea% cleo%\ny% # hers\n  ann%", "y>ann 1:two_mailboxes"},
+		{"x%: ann%\n bea%", "1:two_mailboxes"},
+		{"  x% ann%\n  y% bea%", "x>ann y>bea"},
+		{"x% -> ann%\n  y% -> bea%", "x>ann y>bea"},
+		// a key or a target that is no address
+		{"team\tann%, bea%\n/^x/ ann% bea%\nTeam ann%,bea%", "1:two_mailboxes 1:word 2:two_mailboxes 3:two_mailboxes"},
+		{"owner: ann%, bea%", "1:two_mailboxes"},
+		{"x% ann% bea\ny% Bea, ann%", "1:two_mailboxes 2:two_mailboxes"},
+		{"x*%,ann%,bea%", "1:two_mailboxes 1:star"},
+		{"address,goto\nx%,\"ann%,bea\"", "1:heading 2:two_mailboxes"},
+		{"y% ann% (until May)\nz%\tann%\t1\nFront desk <w%>, ann%", "y>ann z>ann w>ann"},
+	} {
+		text := strings.ReplaceAll(c[0], "%", "@y.test")
+		if got := readAliasFile(text); got != c[1] {
+			t.Errorf("%q: %s, want %s", c[0], got, c[1])
+		}
+		o := Options{For: Aliases, Domain: "y.test"}
+		if found, _, err := Import(text, o, 10); err != nil || len(found.Taken) != strings.Count(c[1], ">") {
+			t.Errorf("%q: the import has %v, %v", c[0], found, err)
+		}
+	}
+}
+
 // Each entry is taken or has a note, however it is laid out.
 func TestNoAliasIsLostInSilence(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 7))

@@ -48,7 +48,7 @@ func Import(text string, o Options, most int) (found *Result, shown string, err 
 	}
 	shown, r.budget = r.rest, &budget{most: most, entries: map[string]struct{}{}}
 	r.readAll()
-	if !r.isWithinLimits() {
+	if r.budget.err != nil {
 		return nil, "", r.budget.err
 	}
 	return new(r.Result), shown, nil // a copy, so that the budget is freed
@@ -132,7 +132,7 @@ func (r *reader) isWithinLimits() bool {
 	}
 	if b.counted = len(r.Taken); len(b.entries) > b.most {
 		b.err = ErrEntries
-	} else if b.counted > maxTaken {
+	} else if b.counted+len(r.withheld) > maxTaken {
 		b.err = ErrTaken
 	}
 	return b.err == nil

@@ -1,6 +1,7 @@
 package addrlist
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -117,6 +118,7 @@ type person struct {
 	main, further []token
 	primary       *token // the one marked "SMTP:" in a cell of further addresses
 	notes         []Note
+	cause         Cause // why its mail goes elsewhere than only to main
 }
 
 // joinedProxies matches what Microsoft 365 puts between the addresses of a mailbox.
@@ -137,6 +139,9 @@ func (r *reader) addCell(p *person, cell string, role Role) {
 	if r.For < Mailboxes || !hasPrimary && !strings.Contains(cell, "smtp:") {
 		if cell != "" {
 			add(cell, role)
+		}
+		if r.For == Aliases && role == Main && strings.ContainsAny(cell, ",;") && !strings.Contains(cell, "<") {
+			_, p.cause = SoleTarget(strings.ReplaceAll(cell, ";", ",")) // a target need not be an address
 		}
 		return
 	}
@@ -173,11 +178,14 @@ func (r *reader) keepPerson(line string, p person) {
 	switch {
 	case len(p.main)+len(p.further) == 0:
 		refuse(NoAddress)
+	case len(p.further) > 0 && (len(p.main) > 1 || p.cause != ""):
+		r.withhold(p.further...)
+		r.leave(Note{Text: line, Cause: cmp.Or(p.cause, TwoMailboxes)})
 	case len(p.main) == 0:
+		r.withhold(p.further...)
 		refuse(Unpaired)
-	case len(p.main) > 1 && len(p.further) > 0:
-		r.leave(Note{Text: line, Cause: TwoMailboxes})
 	case r.For == Aliases && len(p.further) == 0:
+		r.withhold(p.main...)
 		refuse(NoAlias)
 	default:
 		r.takePerson(line, p)
@@ -193,6 +201,7 @@ func (r *reader) takePerson(line string, p person) {
 		r.take(t)
 	}
 	if len(r.Taken) == before || len(p.further) == 0 {
+		r.withhold(p.further...)
 		return
 	}
 	mailbox, others := r.Taken[before].Text, 0
@@ -205,11 +214,28 @@ func (r *reader) takePerson(line string, p person) {
 			if r.take(t); len(r.Taken) > before {
 				r.Taken[before].Of = mailbox
 			}
+		} else if r.For == Aliases {
+			r.withhold(t)
 		}
 	}
 	if others == 0 && r.For == Aliases {
 		r.leave(Note{Text: line, Cause: Itself})
 	}
+}
+
+// withhold notes addresses whose mail an entry that is left out sends elsewhere. Of two entries, postalias keeps the
+// first, Sendmail the last, and a database both. So no other line may give such an address to a mailbox.
+func (r *reader) withhold(addresses ...token) {
+	for _, t := range addresses {
+		r.withheld[t.entry] = true
+	}
+}
+
+func (r *reader) checkWithheld(e Entry) (string, Cause) {
+	if e.Of != "" && r.withheld[e.Text] {
+		return e.Text + " → " + e.Of, Twice
+	}
+	return "", ""
 }
 
 // arrows are what people write between an alias and its mailbox.
@@ -253,7 +279,6 @@ func (r *reader) readPair(line string) {
 	} else if m != nil {
 		pair = m[1] + "," + line[len(m[0]):]
 	}
-	f := examine(arrows.Replace(pair), "")
 	roles := []Role{Further, Main}
 	if r.mailboxFirst {
 		slices.Reverse(roles)
@@ -261,7 +286,18 @@ func (r *reader) readPair(line string) {
 	if len(r.Roles) > 0 && r.RolesAt == 0 {
 		roles = r.Roles
 	}
-	p := person{notes: f.notes}
+	var p person
+	if roles[0] == Further && pair == line {
+		pair, p.cause = r.joinVirtualEntry(line)
+	}
+	f := examine(arrows.Replace(pair), "")
+	if p.notes = f.notes; len(f.entries) > 2 && slices.Contains(roles, Unused) { // the person has chosen among them
+		p.cause = ""
+	}
+	isBroken := func(n Note) bool { return n.Cause.IsFault() && strings.Contains(n.Text, "@") }
+	if len(f.entries) > 1 && slices.ContainsFunc(f.notes, isBroken) { // the places of the others are uncertain
+		p.cause = TwoMailboxes
+	}
 	for i, t := range f.entries {
 		role := roles[min(i, len(roles)-1)]
 		if !r.hasTable && i == len(r.Columns) && i < maxPlaces {

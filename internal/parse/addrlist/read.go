@@ -127,6 +127,7 @@ type reader struct {
 	Result
 	cursor
 	at      int    // the line where the current record begins
+	indent  int    // of that line
 	table   *table // nil: lines have no columns
 	begun   bool   // a line with an entry or a fault has been read
 	titles  int
@@ -138,6 +139,8 @@ type reader struct {
 	chosenHeading string // of the table that Roles are for
 	mailboxFirst  bool   // a heading has said so of aliases
 	isAliasFile   bool   // an entry of /etc/aliases stood above
+
+	withheld map[string]bool // see withhold
 
 	entryAt int // the line that hasEntryAhead has found last
 	budget  *budget
@@ -155,7 +158,7 @@ func newReader(text string, o Options) *reader {
 	if o.For >= Mailboxes {
 		o.Want, o.List = Address, "allow" // Postfix's relay_recipient_maps have "OK"
 	}
-	return &reader{Options: o, cursor: cursor{rest: textfile.Unify(text)}}
+	return &reader{Options: o, cursor: cursor{rest: textfile.Unify(text)}, withheld: map[string]bool{}}
 }
 
 func (r *reader) readAll() {
@@ -163,9 +166,12 @@ func (r *reader) readAll() {
 		before := r.cursor
 		raw, ok := r.next()
 		if !ok {
+			if len(r.withheld) > 0 {
+				r.Sift(r.checkWithheld)
+			}
 			return
 		}
-		r.at = r.line
+		r.at, r.indent = r.line, countIndent(raw)
 		if len(raw) > textfile.MaxLine {
 			r.leave(Note{Text: raw, Cause: TooLong})
 			continue
