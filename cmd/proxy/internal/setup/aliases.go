@@ -54,46 +54,68 @@ func (p *Plan) listAddresses(name string) (all []string) {
 	return all
 }
 
-// findMailbox returns the one address at which an address ends, or "". As in Postfix, virtual aliases come first, and
-// then those of system users. The users root and nobody are no people.
+// findMailbox returns the one address at which an address ends, or "". A system user has an address at each local
+// domain, and Sluice gets the one that is nearest to the alias.
 func (p *postfix) findMailbox(address string) string {
-	for _, isVirtual := range []bool{true, false} {
-		for hops := 0; ; hops++ {
-			local, domain, _ := strings.Cut(address, "@")
-			isLocal := slices.Contains(p.local, domain)
-			targets := ""
-			switch {
-			case isVirtual && isLocal:
-				targets = cmp.Or(p.virtual[address], p.virtual[local], p.virtual["@"+domain])
-			case isVirtual:
-				targets = cmp.Or(p.virtual[address], p.virtual["@"+domain])
-			case isLocal:
-				targets = p.system[local]
-			}
-			if targets == "" {
-				break
-			}
-			next, cause := addrlist.SoleTarget(targets)
-			if next = strings.ToLower(next); cause != "" || hops == mostHops {
-				return ""
-			}
-			switch {
-			case strings.HasPrefix(next, "@"):
-				next = local + next
-			case strings.Contains(next, "@"):
-			case isLocal:
-				next += "@" + domain
-			default:
-				next += "@" + cmp.Or(p.local...)
-			}
-			if next == address {
-				break
-			}
-			address = next
-		}
-	}
-	if local, domain, _ := strings.Cut(address, "@"); slices.Contains(p.local, domain) && (local == "root" || local == "nobody") {
+	end := p.followAliases(address)
+	user, domain, _ := strings.Cut(end, "@")
+	switch near := user + "@" + policy.DomainOf(address); {
+	case !p.isLocal(end):
+	case user == "root" || user == "nobody": // no people
 		return ""
+	case (domain == p.origin || !slices.Contains(p.domains, domain)) && p.isLocal(near) && p.followAliases(near) == near:
+		return near
 	}
-	return address
+	return end
+}
+
+func (p *postfix) isLocal(address string) bool {
+	return slices.Contains(p.local, policy.DomainOf(address))
+}
+
+// followAliases goes Postfix's way: virtual aliases first, then those of system users, and from the start if one of
+// these leaves the local domains.
+func (p *postfix) followAliases(address string) string {
+	isVirtual := true
+	for range mostHops {
+		local, _, _ := strings.Cut(address, "@")
+		next, cause := addrlist.SoleTarget(cmp.Or(p.findTargets(address, isVirtual), address))
+		switch next = strings.ToLower(next); {
+		case cause != "", p.origin == "" && !strings.Contains(next, "@"):
+			return ""
+		case !isVirtual && next != address && p.system["owner-"+local] != "": // a list, whose mail Postfix sends anew
+			return ""
+		case strings.HasPrefix(next, "@"):
+			next = local + next
+		case !strings.Contains(next, "@"):
+			next += "@" + p.origin
+		}
+		switch {
+		case next == address && !p.isLocal(next), !isVirtual && p.isLocal(next) && strings.HasPrefix(next, local+"@"):
+			return address
+		case next == address:
+			isVirtual = false
+		case !p.isLocal(next):
+			isVirtual = true
+		}
+		address = next
+	}
+	return ""
+}
+
+// findTargets looks an address up in the virtual aliases or those of system users, in Postfix's order.
+func (p *postfix) findTargets(address string, isVirtual bool) string {
+	local, domain, _ := strings.Cut(address, "@")
+	user := local
+	if i := strings.IndexAny(local, p.settings["recipient_delimiter"]); i > 0 {
+		user = local[:i]
+	}
+	if !isVirtual {
+		return cmp.Or(p.system[local], p.system[user])
+	}
+	byName := ""
+	if p.isLocal(address) || domain == p.origin {
+		byName = cmp.Or(p.virtual[local], p.virtual[user])
+	}
+	return cmp.Or(p.virtual[address], p.virtual[user+"@"+domain], byName, p.virtual["@"+domain])
 }

@@ -18,7 +18,8 @@ type postfix struct {
 	services [][]string // the lines of master.cf, in words
 
 	domains  []string // for which it takes mail
-	local    []string // those of the domains that system users have
+	local    []string // those that system users have, also localhost
+	origin   string   // completes a name without a domain; "": unknown
 	unlisted []string // settings with a table of domains that cannot be listed, such as one in SQL
 
 	mailboxes, aliases int
@@ -32,8 +33,8 @@ var domainSettings = []string{"mydestination", "virtual_mailbox_domains", "virtu
 
 // readPostfix returns nil if this host has no Postfix with a configuration.
 func readPostfix(ctx context.Context, h *Host) *postfix {
-	names := strings.Fields("-x myhostname message_size_limit relayhost home_mailbox virtual_mailbox_base virtual_mailbox_maps virtual_alias_maps alias_maps master_service_disable " +
-		"local_transport virtual_transport mailbox_transport mailbox_command mailbox_command_maps")
+	names := strings.Fields("-x myhostname myorigin append_at_myorigin recipient_delimiter message_size_limit relayhost home_mailbox virtual_mailbox_base virtual_mailbox_maps virtual_alias_maps " +
+		"alias_maps master_service_disable local_transport virtual_transport mailbox_transport mailbox_command mailbox_command_maps")
 	out, err := h.Run(ctx, nil, "postconf", append(names, domainSettings...)...)
 	if err != nil {
 		return nil
@@ -49,6 +50,7 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 			p.services = append(p.services, words)
 		}
 	}
+	p.origin = p.readOrigin(h)
 	seen := map[string]bool{}
 	for _, name := range domainSettings {
 		rows, whole := p.listTables(ctx, h, name)
@@ -56,12 +58,12 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 			p.unlisted = append(p.unlisted, name)
 		}
 		for _, r := range rows {
+			if name == "mydestination" {
+				p.local = append(p.local, dnsname.Fold(r.key))
+			}
 			if domain, err := parseDomain(r.key); err == nil && !strings.HasPrefix(domain, "localhost.") && !seen[domain] {
 				p.domains, seen[domain] = append(p.domains, domain), true
 			}
-		}
-		if name == "mydestination" { // the first
-			p.local = slices.Clone(p.domains)
 		}
 	}
 	leaves := func(targets string) bool {
@@ -80,7 +82,7 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 		rows, whole := p.listTables(ctx, h, name)
 		p.hidesAliases = p.hidesAliases || !whole
 		for _, r := range rows {
-			if seen[r.key] || r.key == "@" { // a domain; the mark of a finished table
+			if seen[r.key] || r.key == "@" || strings.HasPrefix(r.key, "YP_") { // a domain; the marks that postalias adds
 				continue
 			}
 			p.aliases++
@@ -93,6 +95,19 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 		}
 	}
 	return p
+}
+
+// readOrigin returns myorigin. Debian's Postfix also takes the name of a file, whose first line has it.
+func (p *postfix) readOrigin(h *Host) string {
+	origin := p.settings["myorigin"]
+	if strings.EqualFold(p.settings["append_at_myorigin"], "no") { // Postfix does not support that
+		return ""
+	}
+	if strings.HasPrefix(origin, "/") {
+		file, _ := os.ReadFile(h.path(origin)) // without it, no alias with a bare target is taken
+		origin, _, _ = strings.Cut(string(file), "\n")
+	}
+	return dnsname.Fold(strings.TrimSpace(origin))
 }
 
 var (

@@ -241,7 +241,7 @@ func TestClearTextOnlyIfAccepted(t *testing.T) {
 
 func (h *fakeHost) installPostfix(more string) {
 	h.taken = []string{":25"}
-	h.outputs["postconf -x"] = "myhostname = mx.y.test\nmessage_size_limit = 10240000\nmydestination = mx.y.test, localhost.y.test, localhost\n" +
+	h.outputs["postconf -x"] = "myhostname = mx.y.test\nmyorigin = mx.y.test\nmessage_size_limit = 10240000\nmydestination = mx.y.test, localhost.y.test, localhost\n" +
 		"virtual_mailbox_domains = y.test, proxy:mysql:/etc/postfix/d.cf\nvirtual_alias_domains = hash:/v\nvirtual_alias_maps = hash:/v\n"
 	h.outputs["postconf -M"] = "smtp       inet  n       -       y       -       -       smtpd -o content_filter=scan\n" + more
 	h.outputs["postmap -s hash:/v"] = "other.test\tOK\ninfo@y.test\tann@y.test\npat@y.test\tann@y.test, pat@far.test\n"
