@@ -272,6 +272,13 @@ func (f *Follower) readAndSave(ctx context.Context, source *Source, tenant strin
 		return nil
 	case o.Mailboxes == 0:
 		return reading.ErrEmpty()
+	case plan.NewIDs > 0:
+		lacking := ""
+		if plan.Dropped > 0 {
+			lacking = fmt.Sprintf(", and it lacks %d of the mailboxes and addresses that it had", plan.Dropped)
+		}
+		return fmt.Errorf(`%d mailboxes have new IDs%s. If it was filled anew, confirm the sync and answer under Who is who. `+
+			`If its IDs change at each start, do not let "bind" read them`, plan.NewIDs, lacking)
 	}
 	return fmt.Errorf("it lacks %d of the mailboxes and addresses that it had", plan.Dropped)
 }

@@ -38,6 +38,7 @@ type world struct {
 	pods     []*pod
 	pupils   int
 	down     bool
+	firstID  int // 0: the pupils have none
 	unsaved  bool
 	readings map[string]int // of dc.test, by pod
 	saves    int
@@ -64,10 +65,14 @@ func (w *world) with(f func()) {
 func (w *world) start(name string) *pod {
 	p := &pod{w: w, name: name}
 	serve := scripted(func(a reply) {
-		var n int
-		w.with(func() { n = w.pupils })
+		var n, firstID int
+		w.with(func() { n, firstID = w.pupils, w.firstID })
 		for i := range n {
-			a.entry(fmt.Sprint("pupil", i))
+			var id []string
+			if firstID > 0 {
+				id = []string{"entryUUID", fmt.Sprint(firstID + i)}
+			}
+			a.entry(fmt.Sprint("pupil", i), id...)
 		}
 		a.end("")
 	})
@@ -154,6 +159,34 @@ func (p *pod) trusts() bool {
 func (w *world) count() (readings map[string]int) {
 	w.with(func() { readings, w.readings = w.readings, map[string]int{} })
 	return readings
+}
+
+func TestNewIDsWaitForAnAdmin(t *testing.T) {
+	for _, c := range []struct {
+		before, after, firstID int
+		want                   string
+	}{
+		{60, 60, 100, "60 mailboxes have new IDs"},
+		{8, 8, 100, "8 mailboxes have new IDs"},
+		{8, 7, 100, "7 mailboxes have new IDs, and it lacks 1 of the mailboxes and addresses that it had"},
+		{2, 2, 100, ""},
+		// Each has a colleague's address now, and must not be taken for that colleague meanwhile.
+		{60, 60, 2, ""},
+	} {
+		smtptest.Bubble(t, func(t *testing.T) {
+			w := newWorld(t)
+			w.pupils, w.firstID = c.before, 1
+			p := w.start("a")
+			time.Sleep(time.Minute)
+			w.with(func() { w.pupils, w.firstID = c.after, c.firstID })
+			for i, want := range []string{c.want, c.want, "", ""} {
+				o, err := p.Sync(t.Context(), "school", i == 2)
+				if got, _, _ := strings.Cut(o.Error, "."); err != nil || got != want || o.Doubted != (want != "") {
+					t.Errorf("%v, sync %d: %q, %v", c, i, o.Error, err)
+				}
+			}
+		})
+	}
 }
 
 func TestOnePodReads(t *testing.T) {

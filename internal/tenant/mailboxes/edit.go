@@ -34,7 +34,9 @@ type Plan struct {
 	// Dropped is the number of mailboxes that leave the list, and of further addresses that leave a
 	// mailbox which stays.
 	Dropped int
-	// TooMany is true if so much is dropped that it may be a mistake.
+	// NewIDs is the number of mailboxes with another id in the directory, if they are too many.
+	NewIDs int
+	// TooMany is true if so much is dropped, or has a new id, that it may be a mistake.
 	TooMany bool
 	// ByDirectory is true for a reading. IDs has its ids for the mailboxes that were none, or had another id.
 	ByDirectory bool

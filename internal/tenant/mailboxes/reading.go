@@ -7,10 +7,13 @@ import (
 	"sluice/internal/mail/mailaddr"
 )
 
+// fewNewIDs is how many mailboxes can get new ids at once, even if the directory has no others: 2.
+const fewNewIDs = 2
+
 // Follow returns the Plan after which the directory's entries are those of a reading. Entries by hand
 // stay. The error is an *Invalid.
 //
-// If the reading drops too many, or has no mailbox at all, the Plan has TooMany. Unless force is set, it
+// If the reading drops too many, has too many new ids, or has no mailbox at all, the Plan has TooMany. Unless force is set, it
 // then removes no address and gives no right, but still adds addresses and withdraws rights.
 func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	wanted, err := l.entries(reading)
@@ -22,7 +25,8 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	defer x.mu.RUnlock()
 	replaced := l.addIDs(wanted, reading)
 	var missing []string
-	var addresses, mailboxes, dropped, droppedMailboxes, unchanged int
+	known := map[uint64]bool{}
+	var addresses, mailboxes, dropped, droppedMailboxes, unchanged, newIDs int
 	l.each("", func(address string) bool {
 		old := x.addresses[address][Directory]
 		if !old.isIn(l.Tenant) || !l.owns(address) {
@@ -31,6 +35,9 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 		addresses++
 		if old.of == "" {
 			mailboxes++
+		}
+		if len(replaced) > 0 {
+			known[old.id] = true
 		}
 		if e := wanted[address]; e == old {
 			unchanged++
@@ -46,8 +53,10 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 		return true
 	})
 	tooMany := len(wanted) == 0 || isTooMany(droppedMailboxes, mailboxes) || isTooMany(dropped, addresses)
-	if isTooMany(len(replaced), mailboxes) { // more likely the directory has moved to another server
-		if dropped, tooMany = dropped+len(replaced), true; !force {
+	// A colleague's id proves that an address has changed hands. Many new ones rather mean a directory that was filled anew.
+	replaced = slices.DeleteFunc(replaced, func(address string) bool { return known[wanted[address].id] })
+	if n := len(replaced); isTooMany(n, mailboxes) || n > fewNewIDs && n >= mailboxes-droppedMailboxes {
+		if newIDs, tooMany = n, true; !force {
 			for _, address := range replaced {
 				wanted[address] = wanted[address].WithID(x.addresses[address][Directory].id)
 			}
@@ -55,7 +64,7 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	}
 	doubted := tooMany && !force
 	if unchanged == len(wanted) && len(missing) == 0 { // as after most readings
-		return &Plan{Tenant: l.Tenant, TooMany: tooMany}, nil
+		return &Plan{Tenant: l.Tenant, NewIDs: newIDs, TooMany: tooMany}, nil
 	}
 	d.pairs = make(map[string]pair, len(wanted)-unchanged+len(missing))
 	staying := map[uint64]bool{} // a doubted reading leaves these ids where they are, and the forced one moves them
@@ -90,7 +99,7 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Dropped, p.TooMany, p.ByDirectory, p.IDs = dropped, tooMany, true, map[string]uint64{}
+	p.Dropped, p.NewIDs, p.TooMany, p.ByDirectory, p.IDs = dropped, newIDs, tooMany, true, map[string]uint64{}
 	for address, after := range d.pairs {
 		if id := after[Directory].id; id != 0 && id != x.addresses[address][Directory].id && d.entry(address).IsMailbox() {
 			p.IDs[address] = id
