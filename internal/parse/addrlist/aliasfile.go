@@ -126,6 +126,9 @@ func (r *reader) keepAlias(entry, name, targets string) {
 		r.leave(Note{Text: entry, Cause: cmp.Or(cause, NotAddress)})
 		return
 	}
+	if user := p.main[0].entry; strings.HasPrefix(targets, `\`) {
+		r.escaped[user] = append(r.escaped[user], p.further...)
+	}
 	r.Completed = r.Completed || !strings.Contains(name, "@") || !strings.Contains(target, "@")
 	r.takePerson(entry, p)
 }

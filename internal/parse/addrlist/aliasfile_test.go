@@ -58,6 +58,7 @@ func TestNoAliasTakesAnothersMail(t *testing.T) {
 		{"address,goto,active\nx%,\"ann%,bea%\",1\nx%,ann%,1\ny%,bea%,0\ny%,ann%,1", "y>ann 1:heading 2:two_mailboxes 3:twice 4:off"},
 		{"alias;x%;True;ann%;bea%\nalias;x%;True;ann%", "1:two_mailboxes 2:twice"},
 		{"dn: cn=b\nmail: bea%\n\ndn: cn=a\nmail: ann%\nmailAlias: bea%", "1:no_alias 4:twice"},
+		{"x: \\ann\nann: bea", "ann>bea 1:twice"},
 		// lines that continue an entry
 		{"x% ann%,\n# away\n\tbea%, cleo%\ny% ann%", "y>ann 1:two_mailboxes"},
 		{"x%\n  bea% cleo%\ny% # hers\n  ann%", "y>ann 1:two_mailboxes"},

@@ -231,11 +231,20 @@ func (r *reader) withhold(addresses ...token) {
 	}
 }
 
-func (r *reader) checkWithheld(e Entry) (string, Cause) {
-	if e.Of != "" && r.withheld[e.Text] {
-		return e.Text + " → " + e.Of, Twice
+func (r *reader) leaveWithheld() {
+	if r.For < Mailboxes {
+		return
 	}
-	return "", ""
+	for _, e := range r.Taken { // Sendmail stops at \user, where Sluice would follow the user's own alias
+		r.withhold(r.escaped[e.Text]...)
+		delete(r.escaped, e.Text)
+	}
+	r.Sift(func(e Entry) (string, Cause) {
+		if e.Of != "" && r.withheld[e.Text] {
+			return e.Text + " → " + e.Of, Twice
+		}
+		return "", ""
+	})
 }
 
 // arrows are what people write between an alias and its mailbox.

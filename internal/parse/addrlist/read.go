@@ -140,7 +140,8 @@ type reader struct {
 	mailboxFirst  bool   // a heading has said so of aliases
 	isAliasFile   bool   // an entry of /etc/aliases stood above
 
-	withheld map[string]bool // see withhold
+	withheld map[string]bool    // see withhold
+	escaped  map[string][]token // the aliases that lead to \user, by that user
 
 	entryAt int // the line that hasEntryAhead has found last
 	budget  *budget
@@ -158,7 +159,7 @@ func newReader(text string, o Options) *reader {
 	if o.For >= Mailboxes {
 		o.Want, o.List = Address, "allow" // Postfix's relay_recipient_maps have "OK"
 	}
-	return &reader{Options: o, cursor: cursor{rest: textfile.Unify(text)}, withheld: map[string]bool{}}
+	return &reader{Options: o, cursor: cursor{rest: textfile.Unify(text)}, withheld: map[string]bool{}, escaped: map[string][]token{}}
 }
 
 func (r *reader) readAll() {
@@ -166,9 +167,7 @@ func (r *reader) readAll() {
 		before := r.cursor
 		raw, ok := r.next()
 		if !ok {
-			if len(r.withheld) > 0 {
-				r.Sift(r.checkWithheld)
-			}
+			r.leaveWithheld()
 			return
 		}
 		r.at, r.indent = r.line, countIndent(raw)
