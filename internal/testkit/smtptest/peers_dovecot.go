@@ -46,6 +46,18 @@ type Dovecot struct {
 // StartDovecot runs a Dovecot until the test ends.
 func StartDovecot(t testing.TB) *Dovecot {
 	t.Helper()
+	return startDovecot(t, "")
+}
+
+// StartDovecotWithSieve is StartDovecot with a script that runs for every user.
+func StartDovecotWithSieve(t testing.TB, script string) *Dovecot {
+	t.Helper()
+	dir := writeFiles(t, map[string]string{"all.sieve": script})
+	return startDovecot(t, "lda_mailbox_autocreate = yes\nprotocol lmtp {\nmail_plugins = sieve\n}\nplugin {\nsieve_global_extensions = +vnd.dovecot.environment\nsieve_after = "+dir+"/all.sieve\n}\n")
+}
+
+func startDovecot(t testing.TB, more string) *Dovecot {
+	t.Helper()
 	program := NeedPeer(t, "dovecot")
 	if _, err := os.Stat("/usr/lib/dovecot/lmtp"); err != nil || os.Geteuid() != 0 {
 		noPeer(t, "Dovecot needs its lmtp, and starts only as root")
@@ -54,7 +66,7 @@ func StartDovecot(t testing.TB) *Dovecot {
 	uid, gid := ids(t, "nobody")
 	config, mail := filepath.Join(d.dir, "dovecot.conf"), filepath.Join(d.dir, "mail")
 	for _, err := range []error{
-		os.WriteFile(config, fmt.Appendf(nil, dovecotConfig, d.dir, port(d.Addr), uid, gid), 0o644),
+		os.WriteFile(config, append(fmt.Appendf(nil, dovecotConfig, d.dir, port(d.Addr), uid, gid), more...), 0o644),
 		os.Mkdir(mail, 0o755), os.Chown(mail, uid, gid),
 	} {
 		if err != nil {

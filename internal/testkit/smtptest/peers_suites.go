@@ -25,6 +25,12 @@ type Suite struct {
 	postfix     map[string]string
 	signsLocal  bool // rspamd signs what comes from its own network
 	hasFail2ban bool
+
+	junkAt, rejectAt int
+	points           map[string]float64 // of rspamd's symbols
+	fields           string             // rspamd's milter_headers
+	forced           string             // its local.d/force_actions.conf
+	junkFields       string             // by which Sieve files into Junk
 }
 
 // The suites, by their repositories of August 2026.
@@ -34,12 +40,25 @@ var (
 		"postscreen_greet_wait":  "3s",
 		"smtpd_soft_error_limit": "3",
 		"smtpd_hard_error_limit": "5",
-	}}
+	},
+		junkAt: 8, rejectAt: 15, junkFields: `"X-Spam-Flag"`,
+		points: map[string]float64{"R_SPF_FAIL": 8, "R_DKIM_REJECT": 8, "DMARC_POLICY_QUARANTINE": 8, "DMARC_POLICY_REJECT": 16},
+		fields: `use = ["x-spamd-result", "spam-header"]; skip_local = false; routines { spam-header { header = "X-Spam-Flag"; value = "YES"; remove = 1; } }`,
+		// It has rules for forwarding hosts, for which this one stands.
+		forced: `rules { FORWARDER { expression = "R_SPF_NEUTRAL"; require_action = ["reject"]; action = "add header"; } }` + "\n",
+	}
 	DockerMailserver = Suite{hasFail2ban: true, postfix: map[string]string{
 		"mynetworks":                "",
 		"smtpd_client_restrictions": "permit_mynetworks, reject_unauth_destination",
 		"smtpd_helo_restrictions":   "permit_mynetworks, reject_invalid_helo_hostname, reject_non_fqdn_helo_hostname",
-	}}
+	},
+		junkAt: 6, rejectAt: 11, junkFields: `["X-Spam-Flag", "X-Spam"]`,
+		points: map[string]float64{
+			"R_SPF_ALLOW": -1, "R_SPF_NEUTRAL": 1.5, "R_SPF_FAIL": 4.5, "R_DKIM_ALLOW": -1, "R_DKIM_NA": 1, "R_DKIM_REJECT": 4.5,
+			"DMARC_POLICY_ALLOW": -1, "DMARC_NA": 0.5, "DMARC_POLICY_SOFTFAIL": 1.5, "DMARC_POLICY_QUARANTINE": 3, "DMARC_POLICY_REJECT": 5.5,
+		},
+		fields: "use = []; extended_spam_headers = true;",
+	}
 )
 
 // A RunningSuite is Postfix behind postscreen, with rspamd as its milter. That adds X-Spamd-Result, and finds

@@ -5,7 +5,8 @@ set "user" "";
 if environment :matches "vnd.dovecot.username" "*" {
   set :quotewildcard "user" "${1}";
 }
-if anyof (header :is "X-Spam-Flag" "YES",
+# Amavis removes X-Spam-Flag, but not X-Spam.
+if anyof (header :is ["X-Spam-Flag", "X-Spam"] "YES",
           allof (not string :is "${user}" "", header :matches "X-Sluice-Junk-For" ["${user}", "${user}@*"])) {
   fileinto :create {{printf "%q" (index .Junk 0)}};
   stop;
