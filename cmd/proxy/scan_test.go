@@ -304,7 +304,7 @@ func TestScanJSON(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &top); err != nil {
 		t.Fatal(err)
 	}
-	if want := []string{"disposition", "file", "findings", "parts", "rule", "score"}; !slices.Equal(keys(top), want) {
+	if want := []string{"disposition", "file", "findings", "lines", "parts", "rule", "score"}; !slices.Equal(keys(top), want) {
 		t.Errorf("keys %q, want %q", keys(top), want)
 	}
 	if got.File != file || got.Disposition != "reject" || got.Rule != "attachment.banned" {
