@@ -382,6 +382,7 @@ news: reject by headers.no_date, score 7.0
     1      text/plain      8 B
 
   +7.0  headers.no_date
+    Counts 7.0 instead of 1.5. The settings give the rule these points.
     There is no Date field.
   thresholds for <b@lax.test> (tenant lax): tag from 6.0, reject from 7.0
 
@@ -393,6 +394,7 @@ news: deliver, score 0.0
     1      text/plain      8 B
 
   forgiven (tenant)  headers.no_date
+    Counts 0.0 instead of 1.5. An allow entry exempts the sender from this rule.
     There is no Date field.
   +0.0               list.forgiven    headers.no_date
     An allow list exempts this sender from the rule in the detail. If this rule is off, ` + "`allow` entries with `rules`" + ` have no effect.

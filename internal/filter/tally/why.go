@@ -34,10 +34,10 @@ var sentences = map[Why]string{
 	Shadow:     "The rule is in shadow mode.",
 	Set:        "The settings give the rule these points.",
 	Surplus:    "Another filter adds only what it has beyond the content rules.",
-	Reported:   "Users' reports get no message rejected.",
+	Reported:   "Points from users' reports stop below the threshold for rejection.",
 	OneModel:   "Only one model counts.",
-	ModelCap:   "A model gets no message rejected.",
-	ModelAlone: "A model stays below this threshold while the rules give no points.",
+	ModelCap:   "A model's points stop below the threshold for rejection.",
+	ModelAlone: "The rules give no points, so a model's stop below the next threshold.",
 }
 
 // Explain returns w as a sentence, or "".
