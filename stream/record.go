@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/mail/bounce"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -150,7 +149,7 @@ func (tx *transaction) makeRecord() *Record {
 		From: tx.mail.From, Author: tx.message.authorship.author, Size: tx.message.size, Subject: tx.message.subject,
 		Verdict: e.verdict, Stage: e.stage, Rule: e.rule, Tagged: e.tagged,
 		Code: e.reply.Code, Enhanced: e.reply.Enhanced,
-		Reply:     spoken(e.server),
+		Reply:     bounce.FormatReply(e.server),
 		Detour:    tx.message.detour.word,
 		Duplicate: e.duplicate, Uncertain: e.uncertain,
 		Connect: tx.connect, Scan: e.scan, Server: tx.server, Total: now.Sub(tx.began),
@@ -339,14 +338,6 @@ func appendNew(all []policy.Finding, more ...[]policy.Finding) []policy.Finding 
 	return all
 }
 
-// spoken returns a server's reply as one line, or "" if there is none.
-func spoken(r wire.Reply) string {
-	if r.Code == 0 {
-		return ""
-	}
-	return strings.Join(strings.Fields(strconv.Itoa(r.Code)+" "+r.Enhanced+" "+r.Text), " ")
-}
-
 // recordRefusal fills in the outcome of a transaction without data: all recipients were refused,
 // or the sender has given up.
 func (tx *transaction) recordRefusal(r *Record) {
@@ -358,7 +349,7 @@ func (tx *transaction) recordRefusal(r *Record) {
 	r.Code, r.Enhanced = last.reply.Code, last.reply.Enhanced
 	r.Verdict = last.verdict()
 	if last.byServer && r.Upstream != "" { // else the reply is ours
-		r.Reply = spoken(last.reply)
+		r.Reply = bounce.FormatReply(last.reply)
 	}
 	r.Rule, r.Score, r.Threshold = last.d.Rule, last.d.Score, last.d.Threshold
 	r.Findings = appendNew(tx.session.findings(tx.run.Early()), tx.against)

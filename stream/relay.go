@@ -42,7 +42,7 @@ func (*relaySession) offer(tx *transaction, asks []ask, g *rcptGroup) {
 }
 
 func (*relaySession) describeRefusal(_ *transaction, one *RecordRecipient, r wire.Reply) {
-	one.Reply = spoken(r)
+	one.Reply = bounce.FormatReply(r)
 }
 
 func (*relaySession) report(tx *transaction) { tx.reportSent() }

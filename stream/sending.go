@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/mail/bounce"
 	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 	"sluice/stream/upstream"
@@ -135,7 +136,7 @@ func (*Sending) offer(tx *transaction, asks []ask, _ *rcptGroup) { tx.offer(asks
 
 func (*Sending) describeRefusal(tx *transaction, one *RecordRecipient, r wire.Reply) {
 	if tx.out != nil {
-		one.Reply = spoken(r)
+		one.Reply = bounce.FormatReply(r)
 	}
 }
 

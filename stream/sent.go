@@ -60,7 +60,7 @@ func (tx *transaction) recordOutward(r *Record) {
 	r.Signed = slices.ContainsFunc(tx.out.copies, func(c *Copy) bool { return c.Refusal.Class() < 4 && hasSignature(c.Fields) })
 	for i, o := range tx.message.outcomes {
 		one := &tx.asked[tx.to[i].asked]
-		one.Reply = spoken(o.reply)
+		one.Reply = bounce.FormatReply(o.reply)
 		one.Unknown = one.Unknown || o.verdict == RefusedByServer && bounce.IsNoMailbox(o.reply, bounce.AtEnd) && tx.isAloneInDomain(i)
 	}
 }

@@ -7,6 +7,7 @@ package bounce
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -83,4 +84,12 @@ func ForRecipients(mail wire.Reply) wire.Reply {
 		mail.Text = strings.TrimSpace(mail.Text + " (in reply to MAIL FROM)")
 	}
 	return mail
+}
+
+// FormatReply returns a reply as one line, as records and problems quote it, or "" if there is none.
+func FormatReply(r wire.Reply) string {
+	if r.Code == 0 {
+		return ""
+	}
+	return strings.Join(strings.Fields(strconv.Itoa(r.Code)+" "+r.Enhanced+" "+r.Text), " ")
 }

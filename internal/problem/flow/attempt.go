@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"sluice/filter/antivirus"
 	"sluice/internal/filter/catalog"
+	"sluice/internal/mail/bounce"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -63,7 +63,7 @@ func readAttempt(r *stream.Record, p *policy.Snapshot, seed maphash.Seed, hasDNS
 	case stream.Delivered:
 		return a, true
 	case stream.Spooled:
-		a.failure = failure{reply: spokenAs(wire.ReplySpooled), weight: plainWeight, isSpooled: true}
+		a.failure = failure{reply: bounce.FormatReply(wire.ReplySpooled), weight: plainWeight, isSpooled: true}
 	case stream.Deferred:
 		a.failure = readOwnFailure(r)
 	case stream.DeferredByServer, stream.RefusedByServer:
@@ -101,14 +101,10 @@ func readOwnFailure(r *stream.Record) failure {
 func findOwnReply(r *stream.Record) string {
 	for _, own := range wire.OwnReplies {
 		if own.Code == r.Code && own.Enhanced == r.Enhanced && !strings.Contains(own.Text, "<") {
-			return spokenAs(own.Reply)
+			return bounce.FormatReply(own.Reply)
 		}
 	}
-	return spokenAs(wire.Reply{Code: r.Code, Enhanced: r.Enhanced})
-}
-
-func spokenAs(r wire.Reply) string {
-	return strings.Join(strings.Fields(strconv.Itoa(r.Code)+" "+r.Enhanced+" "+r.Text), " ")
+	return bounce.FormatReply(wire.Reply{Code: r.Code, Enhanced: r.Enhanced})
 }
 
 // NameServer returns what a route's servers are known by. Routes with the same first server fail together.

@@ -41,7 +41,7 @@ func parseReply(line string) wire.Reply {
 // cutText returns the codes of a reply. A rule stays as it is.
 func cutText(line string) string {
 	if r := parseReply(line); r.Code != 0 {
-		return spokenAs(wire.Reply{Code: r.Code, Enhanced: r.Enhanced})
+		return bounce.FormatReply(wire.Reply{Code: r.Code, Enhanced: r.Enhanced})
 	}
 	return line
 }
@@ -104,5 +104,5 @@ func QuoteReply(line string, names ...string) string {
 		}
 	}
 	reply.Text = strings.Join(kept, " ")
-	return wire.OneLine(spokenAs(reply), longestQuote)
+	return wire.OneLine(bounce.FormatReply(reply), longestQuote)
 }
