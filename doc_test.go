@@ -239,7 +239,7 @@ func TestNoCallCanWriteAFile(t *testing.T) {
 
 // maySeal are the folders with code that calls seal.Keys.Seal: package sealed, and those that seal what is no object in a
 // store, which are packets, the value of a register, receipts and links.
-var maySeal = []string{"internal/store/sealed", "cluster", "internal/filter/abuse", "internal/problem/notice", "reports", "store/seal"}
+var maySeal = []string{"internal/store/sealed", "cluster", "internal/filter/abuse", "internal/problem/flow", "internal/problem/notice", "reports", "store/seal"}
 
 func TestOnlySealedSealsObjects(t *testing.T) {
 	const reason = "an object that its table lacks is lost when the secret changes: add a row to kinds, and use sealed.Objects"

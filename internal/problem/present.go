@@ -24,7 +24,7 @@ var consequences = map[Code][]Code{
 const lead = 5 * time.Minute
 
 func (p Problem) follows(cause Problem) bool {
-	if cause.Severity.Rank() < Critical.Rank() { // it would come first, and give the site a better state than it has
+	if cause.Severity.Rank() < Critical.Rank() && (p.Cause == "" || p.Severity != cause.Severity) { // it would come first, and give the site a better state than it has
 		return false
 	}
 	if p.Cause != "" { // who found it knows why
@@ -57,7 +57,7 @@ func Present(all []Problem, now time.Time) []Problem {
 		shown = append(append(shown, g[0]), joinAlike(g[1:])...)
 	}
 	for i, p := range shown {
-		shown[i].What, shown[i].Remedy = moveTimes(p.What, now)+p.Reach.describe(), moveTimes(p.Remedy, now)
+		shown[i].What, shown[i].Remedy = moveTimes(p.describe(), now), moveTimes(p.Remedy, now)
 	}
 	return shown
 }

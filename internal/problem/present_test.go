@@ -52,7 +52,7 @@ func TestPodsJoinTheirReach(t *testing.T) {
 		return Problem{Code: MailDeferred, What: "Deferred", Tenant: tenant, Reach: &Reach{Tenants: 1, Of: 9, Names: []string{tenant}, Staff: "Waiting: by " + tenant}}
 	}
 	got := Present(Merge([]Problem{of("b"), of("a"), of("b")}), time.Now())
-	if len(got) != 1 || got[0].What != "Deferred (a, b, 2 of 9 tenants)" || got[0].Tenant != "" || got[0].Reach.Staff != "Waiting" {
+	if len(got) != 1 || got[0].What != "a, b: Deferred (2 of 9 tenants)" || got[0].Tenant != "" || got[0].Reach.Staff != "Waiting" {
 		t.Errorf("%+v, %+v", got, got[0].Reach)
 	}
 }

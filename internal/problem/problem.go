@@ -55,6 +55,18 @@ type Problem struct {
 // Key is equal for the same problem on all pods, for as long as it lasts.
 func (p Problem) Key() string { return string(p.Code) + " " + p.Subject }
 
+// Outage is equal for the problems that one server's outage goes through, as when it defers mail, stops, and its mail
+// is spooled. For other problems it is Key.
+func (p Problem) Outage() string {
+	if p.Code == Spooling && p.Cause != "" {
+		p.Subject = p.Cause
+	}
+	if !p.IsOfServer() || strings.HasSuffix(" "+p.Subject, " ") { // the latter names no server
+		return p.Key()
+	}
+	return p.Subject[strings.LastIndexByte(p.Subject, ' ')+1:]
+}
+
 // complete fills in what follows from the code. Pods up to 0.4.0 send none.
 func (p Problem) complete() Problem {
 	if p.Code == "" {
@@ -168,4 +180,12 @@ func Headline(all []Problem, now time.Time) string {
 		return fmt.Sprintf("Mail arrives, except for %d of %d tenants.", out.Tenants, out.Of)
 	}
 	return "Mail is flowing."
+}
+
+// HeadlineOfSite is Headline, but does not say that mail flows before some has.
+func HeadlineOfSite(all []Problem, hasDelivered bool, now time.Time) string {
+	if head := Headline(all, now); hasDelivered || head != Headline(nil, now) {
+		return head
+	}
+	return "Ready. No mail has been delivered yet."
 }

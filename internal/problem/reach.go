@@ -24,16 +24,19 @@ type Reach struct {
 // mostListed is how many tenants a text names: 3.
 const mostListed = 3
 
-// describe returns the end of a text: " (shop, 1 of 300 tenants)". A site without several tenants needs none. r may be nil.
-func (r *Reach) describe() string {
+// describe returns What with its customers: "shop: … (1 of 300 tenants)". A site without several tenants needs none.
+func (p Problem) describe() string {
+	r := p.Reach
+	if r == nil && p.Tenant != "" && p.IsOfServer() {
+		return p.Tenant + ": " + p.What
+	}
 	if r == nil || r.Of < 2 || r.Tenants == 0 {
-		return ""
+		return p.What
 	}
-	parts := []string{fmt.Sprintf("%d of %d tenants", r.Tenants, r.Of)}
-	if len(r.Names) <= mostListed {
-		parts = append(slices.Clone(r.Names), parts...)
+	if n := len(r.Names); n > 0 && n <= mostListed {
+		p.What = strings.Join(r.Names, ", ") + ": " + p.What
 	}
-	return " (" + strings.Join(parts, ", ") + ")"
+	return fmt.Sprintf("%s (%d of %d tenants)", p.What, r.Tenants, r.Of)
 }
 
 // join returns the reach of a problem that two pods have. Each knows only of its own mail.

@@ -6,6 +6,7 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/problem"
+	"sluice/policy"
 )
 
 const (
@@ -35,6 +36,25 @@ type cause struct {
 	Consequences []web.Problem
 }
 
+type link struct{ Text, Path string }
+
+// Link returns the page on which a problem is seen or repaired, or nil.
+func (c cause) Link() *link {
+	switch owner := policy.TenantOwner + c.Tenant; {
+	case c.Code == problem.DirectoryFailing, c.Code == problem.MailboxInDoubt:
+		return &link{"Open Mailboxes", web.OwnerPath("/mailboxes", owner)}
+	case c.Code == problem.SenderSuspended:
+		return &link{"Open Suspended", suspensionsPath}
+	case c.Code == problem.VaultUndelivered:
+		return &link{"Open Quarantine", "/quarantine"}
+	case c.Tenant != "":
+		return &link{"Open " + c.Tenant, web.OwnerPath("/settings", owner)}
+	case c.Reach != nil && c.Reach.Tenants > 1:
+		return &link{"Open Tenants", "/tenants?sort=trouble"}
+	}
+	return nil
+}
+
 // Causes returns the problems that stand open, and those that are folded away.
 func (v *view) Causes(all []web.Problem) (page struct{ Shown, More []cause }) {
 	var causes []cause
@@ -55,7 +75,7 @@ func (v *view) Headline(s web.Status) string {
 	if !s.Flows() && problem.WaitingSince(web.ListProblems(s)).IsZero() {
 		return "Mail is not flowing."
 	}
-	return problem.Headline(web.ListProblems(s), v.Now)
+	return problem.HeadlineOfSite(web.ListProblems(s), v.HasDelivered(), v.Now)
 }
 
 // ToDo says how many problems there are. Advice is none.

@@ -70,3 +70,6 @@ func (v *View) Outage() *Note {
 
 // Since returns when a problem began. Unlike When it is English on every page, as problems are.
 func (v *View) Since(t time.Time) string { return problem.Clock(t, v.Now) }
+
+// HasDelivered reports whether the site is known to have delivered any mail.
+func (v *View) HasDelivered() bool { return v.server.rights.site.HasDelivered() }

@@ -26,6 +26,7 @@ const (
 	ProblemRegister = 56 // internal/problem/notice: a problem that operators were told of
 	SummaryRegister = 57 // internal/problem/summary: that somebody has had a week's summary
 	WebhookRegister = 58 // internal/problem/notice: a problem that the webhook was told of
+	OutageRegister  = 59 // internal/problem/flow: failing mail of a domain or server, or its end
 
 	SpoolRegister = 64 // internal/vault/spool: that mail waits, and since when a route is down
 

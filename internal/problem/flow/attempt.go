@@ -2,10 +2,10 @@ package flow
 
 import (
 	"cmp"
+	"hash/crc32"
 	"hash/maphash"
 	"slices"
 	"strings"
-	"time"
 
 	"sluice/filter/antivirus"
 	"sluice/internal/filter/catalog"
@@ -15,65 +15,73 @@ import (
 	"sluice/stream/wire"
 )
 
-// firstRetry is the least time after which senders try again: 4 minutes. What comes sooner is taken for another message.
-const firstRetry = 4 * time.Minute
-
 // An attempt is what one transaction says about the flow of mail.
 type attempt struct {
 	place
-	failure failure // zero: the message was delivered
+	failure // zero: the message was delivered
 	// isSuspect is set for probable spam. Its delivery shows that the server works, but its failure shows nothing.
 	isSuspect bool
-	// sender and mailbox stand for the sender with the recipient, and for the recipient alone. For mail that leaves by
-	// MX records, mailbox stands for the recipient's domain: one of them may well be dead.
-	sender, mailbox uint64
+	// isRole is set for an address that a server accepts even without its users, and that anybody knows.
+	isRole          bool
+	name            string // see nameMailbox
+	message         uint64 // stands for the sender with the mailbox
+	sender, mailbox uint16 // for a sample
 }
 
 // A failure is why a message was not delivered.
 type failure struct {
-	reply     string // fit to be quoted; if isOwn, the rule
-	weight    int
-	isOwn     bool // a part of Sluice has failed
-	isFinal   bool
-	isOfOne   bool // it may be about one mailbox, or one domain of outgoing mail
-	isSpooled bool
+	symptom
+	reply string // for inSluice, the rule
+	// blamesMailbox is what the reply's words say. They are believed of a mailbox that is not known to take mail.
+	blamesMailbox bool
+	// leastMailboxes must fail like that, however few a place has.
+	leastMailboxes int
 }
 
-// readAttempt returns false for a record that says nothing: Sluice's own verdicts, its own mail, and unknown recipients.
+var roles = []string{"postmaster", "abuse", "root", "mailer-daemon"}
+
+func checksum(text string) uint16 { return uint16(crc32.ChecksumIEEE([]byte(text))) }
+
+// readAttempt returns false for a record that says nothing: Sluice's own verdicts, its own mail, and spooled mail.
 func readAttempt(r *stream.Record, p *policy.Snapshot, seed maphash.Seed, hasDNS func() bool) (a attempt, ok bool) {
 	to := findRecipient(r)
 	if to == nil || r.Direction == policy.OwnMail || r.Duplicate {
 		return a, false
 	}
-	a.place = place{Route: r.Route, Tenant: r.Tenant, Outgoing: r.Direction == policy.Outgoing}
+	a.place = place{Route: r.Route, Tenant: r.Tenant, Domain: otherDomains, Outgoing: r.Direction == policy.Outgoing}
 	rt := p.RouteNamed(r.Route)
 	if a.Outgoing {
 		rt = p.RelayRoute(r.Tenant, to.To.Domain())
+	} else if p.Route(to.To.Domain()) == rt && p.TenantOf(to.To.Domain()) == r.Tenant {
+		a.Domain = to.To.Domain()
 	}
 	if rt == nil || a.Outgoing && r.Relay == "" {
 		return a, false
 	}
 	a.Server, a.isSuspect = NameServer(rt), r.Tagged || r.Threshold > 0 || r.Forecast.Action != policy.Deliver
-	a.mailbox = maphash.Comparable(seed, [2]string{to.To.Local(), to.To.Domain()})
-	a.sender = a.mailbox ^ maphash.Comparable(seed, [3]string{r.From.Local(), r.From.Domain()})
-	if a.Outgoing && rt.MX {
-		a.mailbox = maphash.String(seed, to.To.Domain())
-	}
+	a.name, a.isRole = nameMailbox(to.To), slices.Contains(roles, strings.ToLower(to.To.Local()))
+	a.message, a.mailbox = maphash.Comparable(seed, [3]string{a.name, r.From.Local(), r.From.Domain()}), checksum(a.name)
 	switch r.Verdict {
 	case stream.Delivered:
 		return a, true
-	case stream.Spooled:
-		a.failure = failure{reply: bounce.FormatReply(wire.ReplySpooled), weight: plainWeight, isSpooled: true}
 	case stream.Deferred:
 		a.failure = readOwnFailure(r)
 	case stream.DeferredByServer, stream.RefusedByServer:
 		a.failure = readReply(r, to)
-		// A rejection by policy is rather about us, as when our address is on a block list.
-		if a.Outgoing && rt.MX && !strings.Contains(a.failure.reply, " 5.7.") {
-			a.failure.isOfOne = hasDNS()
-		}
 	}
-	return a, a.failure.weight > 0 && !a.isSuspect
+	switch {
+	case a.Outgoing: // each message counts, as one account may send all of a site's mail
+		a.sender = checksum(r.ID)
+	case a.IsFault:
+		a.sender = checksum(r.From.Local() + "@" + r.From.Domain() + a.name)
+	default: // a list has another address for each message
+		a.sender = checksum(r.From.Domain())
+	}
+	// One remote domain may well be dead. A rejection by policy is rather about us, as when our address is on a block list.
+	if a.Outgoing && rt.MX && a.Stage != inSluice && !strings.HasPrefix(a.Enhanced, "5.7.") && hasDNS() {
+		a.mailbox, a.leastMailboxes = checksum(to.To.Domain()), several
+	}
+	return a, a.Stage != "" && !a.isSuspect
 }
 
 // findRecipient returns the last recipient who has the transaction's verdict, as the record has the reply to that one.
@@ -90,9 +98,9 @@ func findRecipient(r *stream.Record) *stream.RecordRecipient {
 func readOwnFailure(r *stream.Record) failure {
 	switch {
 	case r.Rule == antivirus.RuleQuorum, catalog.Find(r.Rule).Has(catalog.Failure), r.Code != 421 && strings.HasPrefix(r.Enhanced, "4.3."):
-		return failure{reply: cmp.Or(r.Rule, findOwnReply(r)), weight: plainWeight, isOwn: true}
+		return failure{symptom: symptom{Stage: inSluice, IsFault: true}, reply: cmp.Or(r.Rule, findOwnReply(r))}
 	case r.Code != 421 && strings.HasPrefix(r.Enhanced, "4.4."): // of a server to which a rule has sent it
-		return failure{reply: findOwnReply(r), weight: plainWeight}
+		return failure{symptom: symptom{atConnect, r.Code, r.Enhanced, true}, reply: findOwnReply(r)}
 	}
 	return failure{}
 }

@@ -2,7 +2,6 @@ package flow
 
 import (
 	"fmt"
-	"iter"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -28,7 +27,8 @@ const (
 // A site has the tenants t0, t1 and so on, each with a route of its own.
 type site struct {
 	testing.TB
-	*Watch
+	*Watch // of the pod that gets the mail
+	shared
 	policy *policy.Snapshot
 	now    time.Time
 	hasDNS bool
@@ -53,7 +53,8 @@ func newSite(t testing.TB, tenants, own int) *site {
 		t.Fatal(err)
 	}
 	here := &site{TB: t, policy: p, now: time.Date(2027, 1, 4, 0, 0, 0, 0, time.UTC), hasDNS: true}
-	here.Watch = New(func() bool { return here.hasDNS })
+	here.shared = shared{labels: map[string]byte{}, changed: make(chan struct{})}
+	here.start(0)
 	return here
 }
 
@@ -62,7 +63,7 @@ func (s *site) makeRecord(tenant int, mailbox, reply string) *stream.Record {
 	s.sent, s.now = s.sent+1, s.now.Add(time.Millisecond)
 	name, parsed := fmt.Sprint("t", tenant), parseReply(reply)
 	r := &stream.Record{
-		ID: "id", Time: s.now, From: wire.PathOf(fmt.Sprint("s", s.sent), "far.test"), Route: "of-" + name, Tenant: name,
+		ID: fmt.Sprint(s.sent), Time: s.now, Stage: "rcpt", From: wire.PathOf("s", fmt.Sprint("far", s.sent, ".test")), Route: "of-" + name, Tenant: name,
 		Code: parsed.Code, Enhanced: parsed.Enhanced, Reply: reply,
 		Verdict:    map[int]stream.Verdict{2: stream.Delivered, 4: stream.DeferredByServer, 5: stream.RefusedByServer}[parsed.Class()],
 		Recipients: []stream.RecordRecipient{{To: wire.PathOf(mailbox, name+".test")}},
@@ -78,6 +79,11 @@ func (s *site) send(tenant int, reply string, edits ...func(*stream.Record)) {
 	s.Record(r, s.policy)
 }
 
+// sendTo sends to one of t0's people.
+func (s *site) sendTo(person int, reply string, edits ...func(*stream.Record)) {
+	s.send(0, reply, append(edits, func(r *stream.Record) { r.Recipients[0].To = wire.PathOf(fmt.Sprint("p", person), "t0.test") })...)
+}
+
 // repeat calls send n times, with a pause after each.
 func (s *site) repeat(n int, pause time.Duration, send func(i int)) {
 	for i := range n {
@@ -86,10 +92,13 @@ func (s *site) repeat(n int, pause time.Duration, send func(i int)) {
 	}
 }
 
-func alone([]byte) iter.Seq[[]byte] { return slices.Values([][]byte{nil}) }
-
 // problems returns what the status page has, with the servers that are down as the daemon reports them.
 func (s *site) problems() []problem.Problem {
+	s.Tend(s.Context(), s.now)
+	return problem.Present(s.collect(nil), s.now)
+}
+
+func (s *site) collect(before []problem.Problem) []problem.Problem {
 	routes, isCut := s.Routes(s.policy), map[string]bool{}
 	var states []upstream.ServerState
 	for _, address := range s.down { // of many routes, one is named
@@ -104,14 +113,13 @@ func (s *site) problems() []problem.Problem {
 		}
 	}
 	all := problem.Merge(s.Complete(parts, isCut, routes, s.now))
-	problem.Date(all, nil, s.now)
-	return problem.Present(all, s.now)
+	problem.Date(all, before, s.now)
+	return all
 }
 
 // want checks the problems: each text is a part of one's severity, code and words.
 func (s *site) want(texts ...string) {
 	s.Helper()
-	s.Tend(s.now, alone)
 	all := s.problems()
 	if !slices.EqualFunc(all, texts, func(p problem.Problem, text string) bool {
 		return strings.Contains(fmt.Sprint(p.Severity, " ", p.Code, " ", p.What), text)
@@ -133,16 +141,18 @@ func (s *site) wantTold(want ...bool) {
 
 func TestTroubleBeginsAndEnds(t *testing.T) {
 	for reply, want := range map[string]string{
-		diskFull:  `waiting mail_deferred Mail for shared.test:25 is deferred: 15 of the last 15 messages have failed, most with "452 4.3.1 Insufficient system storage"`,
-		denied:    `waiting mail_refused Mail for shared.test:25 is rejected: 15 of the last 15 messages have failed, most with "554 5.7.1 Client host rejected: Access denied"`,
+		diskFull:  `waiting mail_deferred Mail for t0.test at shared.test:25 is deferred: 16 of the last 16 messages have failed, most with "452 4.3.1 Insufficient system storage"`,
+		denied:    `waiting mail_refused Mail for t0.test at shared.test:25 is rejected: 16 of the last 16 messages have failed, most with "554 5.7.1 Client host rejected: Access denied"`,
 		overQuota: "452 4.2.2",
 	} {
 		s := newSite(t, 1, 0)
-		s.repeat(100, time.Second, func(int) { s.send(0, delivered) })
+		s.repeat(100, time.Second, func(i int) { s.sendTo(i, delivered) })
 		s.now = s.now.Add(time.Minute)
-		s.repeat(15, 2*time.Second, func(int) { s.send(0, reply) })
+		s.repeat(15, 2*time.Second, func(i int) { s.sendTo(i, reply) })
 		s.want() // a restart takes as long
 		s.now = s.now.Add(20 * time.Second)
+		s.want() // it may have ended
+		s.sendTo(0, reply)
 		s.want(want)
 		s.now = s.now.Add(time.Hour)
 		s.want(want)
@@ -215,7 +225,7 @@ func TestOwnFaults(t *testing.T) {
 	s.now = s.now.Add(time.Minute)
 	s.want() // the scanner may be back
 	s.repeat(3, time.Second, fail)
-	s.want("waiting mail_deferred Messages cannot be scanned or stored, and are deferred by mine.failed")
+	s.want("waiting mail_deferred t0, t1, t2: Messages cannot be scanned or stored, and are deferred by mine.failed")
 
 	engine := []problem.Problem{{Code: problem.EngineDown, Severity: problem.Waiting}}
 	if got := s.Complete(engine, nil, s.Routes(s.policy), s.now); len(got) != 1 {
@@ -228,7 +238,7 @@ func TestReach(t *testing.T) {
 	t.Run("a customer's own server", func(t *testing.T) {
 		s := newSite(t, 300, 2)
 		s.repeat(60, 2*time.Second, func(i int) { s.send(0, diskFull); s.send(1+i, delivered) })
-		s.want(`warning mail_deferred Mail for t0.test:25 is deferred`)
+		s.want(`warning mail_deferred t0: Mail for t0.test at t0.test:25 is deferred`)
 		s.wantTold(true, false, false)
 		if got := problem.Headline(s.problems(), s.now); got != "Mail arrives, except for 1 of 300 tenants." {
 			t.Error(got)
@@ -240,7 +250,7 @@ func TestReach(t *testing.T) {
 	t.Run("one domain that the shared server refuses", func(t *testing.T) {
 		s := newSite(t, 300, 0)
 		s.repeat(60, 2*time.Second, func(i int) { s.send(0, "554 5.7.1 Relay access denied"); s.send(1+i, delivered); s.send(1, delivered) })
-		s.want(`denied" (t0, 1 of 300 tenants)`)
+		s.want(`denied" (1 of 300 tenants)`)
 		s.wantTold(true, false)
 	})
 	t.Run("the shared server, with one message for each", func(t *testing.T) {
@@ -252,8 +262,8 @@ func TestReach(t *testing.T) {
 	t.Run("servers that are down", func(t *testing.T) {
 		s := newSite(t, 600, 3)
 		s.down = []string{"t0.test:25"}
-		s.want("warning server_down t0.test:25 is down (t0, 1 of 600 tenants)")
-		s.repeat(30, 2*time.Second, func(int) { s.send(0, "451 4.4.1 Not reachable") })
+		s.want("warning server_down t0: t0.test:25 is down (1 of 600 tenants)")
+		s.repeat(30, 2*time.Second, func(int) { s.send(0, "451 4.4.1 Not reachable", func(r *stream.Record) { r.Reply = "" }) })
 		s.want("waiting server_down")
 		s.down = []string{"shared.test:25"}
 		s.want("waiting server_down shared.test:25 is down (597 of 600 tenants)")
@@ -272,7 +282,7 @@ func TestReach(t *testing.T) {
 func TestFullDiskAfterAnOutage(t *testing.T) {
 	s := newSite(t, 1, 0)
 	s.down = []string{"shared.test:25"}
-	s.repeat(10, time.Second, func(int) { s.send(0, "451 4.4.1 Not reachable") })
+	s.repeat(10, time.Second, func(int) { s.send(0, "451 4.4.1 Not reachable", func(r *stream.Record) { r.Reply = "" }) })
 	s.want("server_down")
 	s.down, s.now = nil, s.now.Add(time.Hour)
 	s.repeat(5, time.Second, func(int) { s.send(0, delivered) })
@@ -313,19 +323,6 @@ func TestOutgoingMail(t *testing.T) {
 	s.want("waiting mail_refused Outgoing mail is rejected")
 }
 
-func TestDeliveryOnAnotherPodEndsTheTrouble(t *testing.T) {
-	a, b := newSite(t, 1, 0), newSite(t, 1, 0)
-	askB := func(question []byte) iter.Seq[[]byte] { return slices.Values([][]byte{b.Answer(question)}) }
-	a.repeat(30, 2*time.Second, func(int) { a.send(0, diskFull) })
-	a.now = a.now.Add(time.Minute)
-	a.Tend(a.now, askB)
-	a.want("mail_deferred")
-	b.now = a.now
-	b.send(0, delivered)
-	a.Tend(a.now, askB)
-	a.want()
-}
-
 func TestRepairWithoutMail(t *testing.T) {
 	for name, c := range map[string]struct {
 		replies []string
@@ -353,6 +350,26 @@ func TestRepairWithoutMail(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestProbeTellsABlinkFromAnOutage(t *testing.T) {
+	for reply, want := range map[string][]string{delivered: nil, diskFull: {"mail_deferred"}} {
+		s := newSite(t, 1, 0)
+		s.repeat(5, time.Second, func(int) { s.send(0, diskFull) })
+		s.repeat(9, Interval, func(int) {
+			s.Probe(s.policy, s.now, func(*policy.Route, policy.Mailbox) wire.Reply { return parseReply(reply) })
+		})
+		s.want(want...)
+	}
+}
+
+func TestProbeEndsNoOutageAfterTheData(t *testing.T) {
+	s := newSite(t, 1, 0)
+	s.repeat(30, 2*time.Second, func(int) { s.send(0, diskFull, afterData) })
+	s.repeat(2, time.Minute, func(i int) {
+		s.Probe(s.policy, s.now, func(*policy.Route, policy.Mailbox) wire.Reply { return parseReply([]string{diskFull, delivered}[i]) })
+		s.want("mail_deferred")
+	})
 }
 
 // fail2ban may ban at the sixth such refusal in a week, whether the trouble lasts or comes back.
@@ -411,6 +428,12 @@ func TestNeverFlowingWhileMostMailFails(t *testing.T) {
 		for _, rt := range s.policy.Routes() {
 			isBroken[NameServer(rt)] = r.Float64() < share
 		}
+		to := func(i int) func(*stream.Record) {
+			return func(r *stream.Record) {
+				r.Recipients[0].To = wire.PathOf(fmt.Sprint("p", i), r.Recipients[0].To.Domain())
+			}
+		}
+		s.repeat(20*tenants, 0, func(i int) { s.send(i/20, delivered, to(i%20)) })
 		s.repeat(r.IntN(500), time.Second, func(int) { s.send(r.IntN(tenants), delivered) })
 		s.now = s.now.Add(calm)
 		pause := time.Duration(1+r.IntN(5)) * time.Second
@@ -419,7 +442,7 @@ func TestNeverFlowingWhileMostMailFails(t *testing.T) {
 		s.repeat(3*window, pause, func(i int) {
 			tenant := r.IntN(tenants)
 			fails := isBroken[NameServer(s.policy.RouteNamed(fmt.Sprint("of-t", tenant)))]
-			s.send(tenant, map[bool]string{true: reply, false: delivered}[fails])
+			s.send(tenant, map[bool]string{true: reply, false: delivered}[fails], to(r.IntN(20)))
 			if failed = append(failed, fails); i < window {
 				return
 			}
@@ -428,7 +451,7 @@ func TestNeverFlowingWhileMostMailFails(t *testing.T) {
 					return
 				}
 			}
-			if checked++; problem.Headline(s.problems(), s.now) == flowing {
+			if checked++; problem.Headline(s.collect(nil), s.now) == flowing && problem.Headline(s.problems(), s.now) == flowing {
 				t.Fatalf("seed %d, message %d: mail is flowing, with %q", seed, i, reply)
 			}
 		})
@@ -486,7 +509,7 @@ func TestQuoteReply(t *testing.T) {
 	}
 	s := newSite(t, 1, 0)
 	words := strings.Fields("Merger Dismissal Diagnosis")
-	s.repeat(3, 20*time.Second, func(i int) { s.send(0, "451 4.3.0 Cannot file "+words[i]) })
+	s.repeat(3, 25*time.Second, func(i int) { s.send(0, "451 4.3.0 Cannot file "+words[i]) })
 	s.want(`most with "451 4.3.0"`)
 }
 
@@ -533,6 +556,7 @@ func TestWorstProblemComesFirst(t *testing.T) {
 			r.Recipients[0].To = wire.PathOf("x", fmt.Sprint(i, ".test"))
 		})
 	})
+	s.Tend(t.Context(), s.now)
 	found := s.Complete([]problem.Problem{{Code: problem.ResolverDown, Severity: problem.Warning}}, nil, s.Routes(s.policy), s.now)
 	if all := problem.Present(problem.Merge(found), s.now); len(all) != 2 || all[0].Code != problem.MailDeferred {
 		t.Errorf("%+v", all)

@@ -40,63 +40,71 @@ type probe struct {
 	wasRefused bool
 }
 
-// Probe notices a repair even if no mail comes: it has ask offer the postmaster to each server whose mail fails. That
-// proves something only if the server has refused him before, so one that accepts him at once is not asked again.
+// Probe has ask offer the postmaster to each server that fails at that stage, so that no mail is needed to see whether it
+// still does. His acceptance shows a repair only if he was refused before, so a server that accepts him at once is not
+// asked again.
 func (w *Watch) Probe(p *policy.Snapshot, now time.Time, ask func(*policy.Route, policy.Mailbox) wire.Reply) {
 	failing := w.listFailing(now)
 	maps.DeleteFunc(w.strikes, func(_ string, at []time.Time) bool { return now.Sub(at[len(at)-1]) >= strikeMemory })
-	probes, left := map[string]probe{}, mostProbes
-	for _, server := range slices.SortedFunc(maps.Keys(failing), func(a, b string) int { return w.probes[a].asked.Compare(w.probes[b].asked) }) {
-		last, wasAsked := w.probes[server]
-		at := failing[server][0]
+	probes, left := map[streakID]probe{}, mostProbes
+	for _, id := range slices.SortedFunc(maps.Keys(failing), func(a, b streakID) int { return w.probes[a].asked.Compare(w.probes[b].asked) }) {
+		last, wasAsked := w.probes[id]
+		at := slices.MinFunc(failing[id], comparePlaces)
 		rt := p.RouteNamed(at.Route)
-		if rt == nil || left == 0 || !mayAsk(w.strikes[server], now) || wasAsked && (!last.wasRefused || now.Sub(last.asked) < probeEvery) {
+		if rt == nil || left == 0 || !mayAsk(w.strikes[at.Server], now) || wasAsked && (!last.wasRefused || now.Sub(last.asked) < probeEvery) {
 			if wasAsked {
-				probes[server] = last
+				probes[id] = last
 			}
 			continue
 		}
 		left--
-		reply := ask(rt, findPostmaster(p, rt, at.Tenant))
+		reply := ask(rt, findPostmaster(p, rt, at))
 		if isStrike(reply) {
-			w.strikes[server] = append(w.strikes[server], now)
+			w.strikes[at.Server] = append(w.strikes[at.Server], now)
 		}
-		isRefused := reply.Class() != 2 && !bounce.IsNoMailbox(reply, bounce.AtEnd)
-		if isRefused || !wasAsked {
-			probes[server] = probe{now, isRefused}
-			continue
+		isAnswered := reply.Class() == 2 || bounce.IsNoMailbox(reply, bounce.AtEnd)
+		failsAlike := !isAnswered && reply.Code == id.Code && reply.Enhanced == id.Enhanced
+		if !isAnswered || !wasAsked {
+			probes[id] = probe{now, failsAlike || last.wasRefused}
 		}
 		w.mu.Lock()
-		for _, at := range failing[server] {
-			w.forget(at)
+		for _, at := range failing[id] {
+			for s := range w.eachStreak(at, id.symptom) {
+				if failsAlike {
+					s.Last = now
+				} else if isAnswered && wasAsked {
+					s.Excess = 0
+				}
+			}
 		}
 		w.mu.Unlock()
 	}
 	w.probes = probes
 }
 
-// listFailing returns the places of incoming mail whose server answers and is in trouble, by server.
-func (w *Watch) listFailing(now time.Time) map[string][]place {
+// listFailing returns the domains that are in an outage, or would be if their mail still failed, by server and symptom.
+func (w *Watch) listFailing(now time.Time) map[streakID][]place {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	failing := map[string][]place{}
+	failing := map[streakID][]place{}
 	for at, h := range w.troubled {
-		if t, ok := h.findTrouble(now); ok && at.Route != "" && !at.Outgoing && !h.isExplained && !t.failure.isOwn {
-			if whole, _ := w.places[at.server()].findTrouble(now); t.isProven || whole.isProven {
-				failing[at.Server] = append(failing[at.Server], at)
+		for _, s := range h.streaks {
+			if at.Domain == "" || at.Outgoing || s.isExplained || s.isOver(now) || s.Stage != atRCPT && s.Stage != atConnect {
+				continue
+			}
+			lasting, id := *s, streakID{at.server(), s.symptom}
+			if lasting.Last = now; w.isInOutage(at, s) || w.judge(at, lasting) {
+				failing[id] = append(failing[id], at)
 			}
 		}
-	}
-	for _, places := range failing {
-		slices.SortFunc(places, comparePlaces)
 	}
 	return failing
 }
 
-// findPostmaster returns that of a domain of the tenant on a route, or else the server's own.
-func findPostmaster(p *policy.Snapshot, rt *policy.Route, tenant string) policy.Mailbox {
-	for _, domain := range slices.Concat(p.DomainsOf(tenant), rt.Domains) {
-		if !policy.IsPattern(domain) && p.Route(domain) == rt {
+// findPostmaster returns that of a place's domain, or of another on its route, or else the server's own.
+func findPostmaster(p *policy.Snapshot, rt *policy.Route, at place) policy.Mailbox {
+	for _, domain := range slices.Concat([]string{at.Domain}, p.DomainsOf(at.Tenant), rt.Domains) {
+		if domain != otherDomains && !policy.IsPattern(domain) && p.Route(domain) == rt {
 			return policy.Mailbox{Local: "postmaster", Domain: domain}
 		}
 	}

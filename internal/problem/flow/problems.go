@@ -18,88 +18,100 @@ const mostProblems = 100
 // Complete returns the problems of a pod's parts, with those of its mail. Mail that fails because a part is known to be
 // down is no second problem, but it can make the first one worse. isCut has the routes that can reach no server.
 func (w *Watch) Complete(parts []problem.Problem, isCut map[string]bool, routes *Routes, now time.Time) []problem.Problem {
-	found, silent := w.findTroubles(slices.ContainsFunc(parts, stopsScans), isCut, routes, now)
+	found, silent, inherited := w.findTroubles(slices.ContainsFunc(parts, stopsScans), isCut, routes, now)
 	all := slices.Clone(parts)
 	for _, outgoing := range []bool{false, true} {
 		all = routes.describeDirection(all, found, place{Outgoing: outgoing})
 	}
-	return append(all, routes.describeSilence(silent, now)...)
+	return slices.Concat(all, inherited, routes.describeSilence(silent, now))
 }
 
 func stopsScans(p problem.Problem) bool {
 	return p.Code == problem.EngineDown && p.Severity == problem.Waiting
 }
 
-// A finding is the trouble of a place.
-type finding struct {
-	trouble
-	isExplained bool
-	// isAlone is set if nothing has been delivered to its server since it began.
-	isAlone bool
-}
-
-// findTroubles returns the places in which most mail fails, and since when others are silent.
-func (w *Watch) findTroubles(areScansStopped bool, isCut map[string]bool, routes *Routes, now time.Time) (found map[place]finding, silent map[place]time.Time) {
+// findTroubles returns the streak that tells most of each place in an outage, since when others are silent, and what is
+// left of Resume's problems.
+func (w *Watch) findTroubles(areScansStopped bool, isCut map[string]bool, routes *Routes, now time.Time) (found map[place]streak, silent map[place]time.Time, inherited []problem.Problem) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	found, silent = map[place]finding{}, map[place]time.Time{}
-	for at, h := range w.troubled {
-		t, ok := h.findTrouble(now)
-		if !ok || at.Route == "" {
-			continue
+	found, silent = map[place]streak{}, map[place]time.Time{}
+	for _, at := range slices.Collect(maps.Keys(w.troubled)) {
+		if at.Domain != "" {
+			w.followRepairs(at, areScansStopped, isCut, routes)
 		}
-		_, route := routes.Find(at.Route)
-		isExplained := t.failure.isOwn && areScansStopped || !t.failure.isOwn && !at.Outgoing && isCut[route]
-		if h.isExplained && !isExplained || !routes.has(at) { // it is repaired, even if no message has shown that yet
-			w.forget(at)
-		} else {
-			found[at] = finding{t, isExplained, w.places[at.server()].delivered.Before(t.since)}
-		}
-		h.isExplained = isExplained
 	}
-	for _, at := range slices.Collect(maps.Keys(found)) {
-		for _, wider := range [...]place{at.server(), at.site()} {
-			if _, isKnown := found[wider]; !isKnown {
-				t, _ := w.places[wider].findTrouble(now)
-				found[wider] = finding{trouble: t}
+	w.endStreaks(now)
+	for at, h := range w.troubled {
+		for _, s := range h.streaks {
+			if old, has := found[at]; w.isInOutage(at, s) && (!has || old.IsOutage == s.IsOutage && s.Last.After(old.Last) || s.IsOutage && !old.IsOutage) {
+				found[at] = *s
 			}
 		}
 	}
 	for _, at := range w.silent {
-		if h := w.places[at]; h.isSilent(now) && (at == at.site() || at.Route != "" && routes.has(at)) {
-			silent[at] = h.delivered
+		if w.isSilent(at, now) && (at == at.site() || at.Route != "" && routes.has(at)) {
+			silent[at] = w.places[at].delivered
 		}
 	}
-	return found, silent
+	for at, p := range w.inherited {
+		if routes.once.Do(routes.walk); !at.Outgoing && at.Server != "" {
+			p.Reach = routes.findReach(routes.byAddress[at.Server])
+			p.Reach.Staff = "Your mail is not taken by its server"
+		}
+		if at == at.site() || routes.has(at) {
+			inherited = append(inherited, p)
+		}
+	}
+	return found, silent, inherited
 }
 
-// forget ends the trouble of a place, and so what it has added to that of its server and its site. w.mu is held.
-func (w *Watch) forget(at place) {
-	for _, wider := range [...]place{at, at.server(), at.site()} {
-		w.places[wider].spans = nil
+// followRepairs ends the streaks of a domain that has left its server, and those that a part explained which is back.
+// A new name of its route or tenant repairs nothing. w.mu is held.
+func (w *Watch) followRepairs(at place, areScansStopped bool, isCut map[string]bool, routes *Routes) {
+	h, present := w.troubled[at], at
+	if at.Domain != otherDomains {
+		present.Route, present.Tenant = cmp.Or(routes.policy.Route(at.Domain), new(policy.Route)).Name, routes.policy.TenantOf(at.Domain)
+	}
+	isThere := present.Route != "" && routes.has(present)
+	_, route := routes.Find(present.Route)
+	for _, s := range h.streaks {
+		isExplained := s.Stage == inSluice && areScansStopped || s.Stage == atConnect && !at.Outgoing && isCut[route]
+		if s.isExplained && !isExplained || !isThere {
+			s.Excess = 0
+		}
+		s.isExplained = isExplained
+	}
+	if isThere && present != at && len(h.streaks) > 0 {
+		h.noteDelivered(w.findHistory(present).delivered)
+		w.places[present], w.troubled[present] = h, h
+		delete(w.places, at)
+		delete(w.troubled, at)
 	}
 }
 
 // has reports whether a place is still one of the settings in force.
 func (r *Routes) has(at place) bool {
-	if at.Tenant != "" && !r.policy.HasTenant(at.Tenant) {
+	isThere := func(rt *policy.Route) bool { return rt != nil && NameServer(rt) == at.Server }
+	switch {
+	case at.Tenant != "" && !r.policy.HasTenant(at.Tenant):
 		return false
+	case at.Outgoing:
+		return slices.ContainsFunc(r.policy.RelayRoutes(), isThere)
+	case at.Route == "":
+		return slices.ContainsFunc(r.policy.Routes(), isThere)
 	}
-	if at.Outgoing {
-		return slices.ContainsFunc(r.policy.RelayRoutes(), func(rt *policy.Route) bool { return NameServer(rt) == at.Server })
-	}
-	rt, _ := r.Find(at.Route)
-	return rt != nil && NameServer(rt) == at.Server
+	return isThere(r.policy.RouteNamed(at.Route))
 }
 
 // describeDirection adds to all a problem for each server whose mail fails, and one for Sluice's own faults.
-func (r *Routes) describeDirection(all []problem.Problem, found map[place]finding, site place) []problem.Problem {
+func (r *Routes) describeDirection(all []problem.Problem, found map[place]streak, site place) []problem.Problem {
 	byCause := map[place][]place{}
 	var open []place
 	for _, at := range slices.SortedFunc(maps.Keys(found), comparePlaces) {
 		if f := found[at]; at.Route != "" && at.Outgoing == site.Outgoing && !f.isExplained {
 			cause := at.server()
-			if f.failure.isOwn {
+			if f.Stage == inSluice {
 				cause = site
 			}
 			byCause[cause], open = append(byCause[cause], at), append(open, at)
@@ -113,50 +125,52 @@ func (r *Routes) describeDirection(all []problem.Problem, found map[place]findin
 	}
 	for _, cause := range slices.SortedFunc(maps.Keys(byCause), comparePlaces) {
 		places, whole := byCause[cause], found[cause]
-		isGeneral := whole.isProven && whole.failure.isOwn == (cause == site)
+		isGeneral := whole.IsOutage && (whole.Stage == inSluice) == (cause == site)
 		if !isGeneral {
-			if places = slices.DeleteFunc(places, func(at place) bool { return !found[at].isProven }); len(places) == 0 {
+			if places = slices.DeleteFunc(places, func(at place) bool { return !found[at].IsOutage }); len(places) == 0 {
 				continue
 			}
 		}
-		if !isGeneral || len(places) == 1 && found[places[0]].isProven {
+		if !isGeneral || len(places) == 1 && found[places[0]].IsOutage {
 			whole = found[places[0]]
 		}
 		if len(told) < mostProblems {
-			p := describeTrouble(cause, whole.trouble)
-			p.Cause = findCause(all, whole.failure)
-			r.setReach(&p, places, isGeneral && len(places) > 1 && !slices.ContainsFunc(places, func(at place) bool { return !found[at].isAlone }))
+			p := describeTrouble(cause, places, whole)
+			p.Cause = findCause(all, whole)
+			r.setReach(&p, places, isGeneral && len(places) > 1 && !slices.ContainsFunc(places, func(at place) bool { return found[at.server()].Delivered > 0 }))
 			told, all = append(told, len(all)), append(all, rate(p, cause != site && (!isGeneral || p.Reach.Tenants == 1)))
 		}
 	}
 	// The problems may be small, and still be most of the mail. One customer with half of it is not enough.
 	switch whole := found[site]; {
-	case !whole.isProven, slices.ContainsFunc(told, func(i int) bool { return all[i].Severity == problem.Waiting }):
-	case len(told) > 0 && 5*whole.failed <= 6*whole.delivered+5:
+	case !whole.IsOutage, slices.ContainsFunc(told, func(i int) bool { return all[i].Severity == problem.Waiting }):
+	case len(told) > 0 && 5*whole.Failed <= 6*whole.Delivered+5:
 	case len(told) == 1:
 		all[told[0]].Severity = problem.Waiting
 	default:
-		p := describeTrouble(site, whole.trouble)
+		p := describeTrouble(site, nil, whole)
 		for at, f := range found {
 			if f.isExplained && at.Outgoing == site.Outgoing {
 				open = append(open, at)
 			}
 		}
-		r.setReach(&p, open, false)
-		all = append(all, rate(p, false))
+		if len(open) > 0 {
+			r.setReach(&p, open, false)
+			all = append(all, rate(p, false))
+		}
 	}
 	return all
 }
 
 // findCause returns the key of the problem that has brought a failure about, or "".
-func findCause(all []problem.Problem, f failure) string {
+func findCause(all []problem.Problem, f streak) string {
 	var code problem.Code
 	switch {
-	case strings.HasPrefix(f.reply, "451 4.4.3"): // the DNS
+	case strings.HasPrefix(f.Reply, "451 4.4.3"): // the DNS
 		code = problem.ResolverDown
-	case f.reply == "smtp.not_stored":
+	case f.Reply == "smtp.not_stored":
 		code = problem.StoreFailing
-	case f.isOwn:
+	case f.Stage == inSluice:
 		code = problem.ModuleDown
 	}
 	if i := slices.IndexFunc(all, func(p problem.Problem) bool { return p.Code == code }); i >= 0 {
@@ -186,36 +200,34 @@ func (r *Routes) setReach(p *problem.Problem, places []place, isWhole bool) {
 }
 
 // describeTrouble words the trouble of a server, or of a whole direction.
-func describeTrouble(at place, t trouble) problem.Problem {
+func describeTrouble(at place, domains []place, t streak) problem.Problem {
 	p := problem.Problem{
-		Code: problem.MailDeferred, Subject: at.Server, Since: t.since,
+		Code: problem.MailDeferred, Subject: at.Server, Since: t.Since,
 		Remedy: "Senders try again, so no mail is lost yet. The server's own log says more. This ends soon after the repair, at the latest when mail is delivered.",
 	}
 	verb := "deferred"
-	if t.failure.isFinal {
+	if t.Code >= 500 {
 		p.Code, verb = problem.MailRefused, "rejected"
 		p.Remedy = `Senders get it back as undeliverable. The server's own log says more. If you cannot repair the server at once, stop it: then mail waits.`
 	}
 	mail, staff := "Mail for several servers", "Your mail"
-	if at.Server != "" {
+	if len(domains) == 1 && domains[0].Domain != otherDomains {
+		mail = "Mail for " + domains[0].Domain + " at " + at.Server
+	} else if at.Server != "" {
 		mail = "Mail for " + at.Server
 	}
 	if at.Outgoing {
 		p.Subject, mail, staff = policy.OutgoingRoute+" "+at.Server, "Outgoing mail", "Your outgoing mail"
 		p.Remedy = `"sluice trace" shows the messages, and what their servers said. This ends when mail leaves again.`
 	}
-	if t.failure.isOwn {
-		p.What = "Messages cannot be scanned or stored, and are deferred by " + t.failure.reply
+	if t.Stage == inSluice {
+		p.What = "Messages cannot be scanned or stored, and are deferred by " + t.Reply
 		p.Remedy = `Senders get 451 and try again, so no mail is lost yet. "sluice trace" shows the messages, and the scanner's own log says why.`
 		p.Reach = new(problem.Reach)
 		return p
 	}
-	counted := "messages"
-	if t.failure.isOfOne { // each counts once
-		counted = "recipients"
-	}
-	p.What = fmt.Sprintf(`%s is %s: %d of the last %d %s have failed, most with "%s"`, mail, verb, t.failed, t.failed+t.delivered, counted, t.failure.reply)
-	p.Reach = &problem.Reach{Staff: fmt.Sprintf(`%s is %s: most messages get "%s"`, staff, verb, t.failure.reply)}
+	p.What = fmt.Sprintf(`%s is %s: %d of the last %d messages have failed, most with "%s"`, mail, verb, t.Failed, t.Failed+t.Delivered, t.Reply)
+	p.Reach = &problem.Reach{Staff: fmt.Sprintf(`%s is %s: most messages get "%s"`, staff, verb, t.Reply)}
 	return p
 }
 

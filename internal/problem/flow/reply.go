@@ -13,20 +13,9 @@ import (
 	"sluice/stream/wire"
 )
 
-// Failures show trouble when their weights add up to enough. A server may have a filter of its own, which rightly refuses
-// several messages in a row on a quiet night. So it takes 3 messages with a plain fault, 6 that are refused by some policy,
-// or 12 that are called spam.
-const (
-	enoughWeight = 12
-	plainWeight  = 4
-	policyWeight = 2
-	filterWeight = 1
-)
-
 var (
-	replyForm    = regexp.MustCompile(`^(\d{3})(?: ([245]\.\d{1,3}\.\d{1,3})\b)? ?(.*)`)
-	aboutFilter  = regexp.MustCompile(`(?i)spam|virus|malware|infected|gr[ae]y-?list`)
-	aboutMailbox = regexp.MustCompile(`(?i)quota|mailbox (is )?full|recipient address rejected`)
+	replyForm    = regexp.MustCompile(`^(\d{3})(?: ([245]\.\d{1,3}\.\d{1,3})\b)? ?`)
+	aboutMailbox = regexp.MustCompile(`(?i)quota|mailbox|recipient|user`)
 )
 
 func parseReply(line string) wire.Reply {
@@ -35,7 +24,7 @@ func parseReply(line string) wire.Reply {
 		return wire.Reply{}
 	}
 	code, _ := strconv.Atoi(parts[1]) // three digits
-	return wire.Reply{Code: code, Enhanced: parts[2], Text: parts[3]}
+	return wire.Reply{Code: code, Enhanced: parts[2], Text: line[len(parts[0]):]}
 }
 
 // cutText returns the codes of a reply. A rule stays as it is.
@@ -46,36 +35,39 @@ func cutText(line string) string {
 	return line
 }
 
-// readReply returns what a server's refusal says about the flow of mail: nothing, if the recipient is unknown or has to
-// come separately.
+// readReply returns what a server's refusal says about the flow of mail: nothing, if the recipient has to come separately.
 func readReply(r *stream.Record, to *stream.RecordRecipient) failure {
-	if to.Unknown {
-		return failure{}
-	}
-	line := cmp.Or(to.Reply, r.Reply)
-	if line == "" {
+	said := cmp.Or(to.Reply, r.Reply)
+	line := said
+	if said == "" {
 		line = findOwnReply(r)
 	}
 	reply := parseReply(line)
 	_, detail, _ := strings.Cut(reply.Enhanced, ".")
-	if detail == "1.1" || detail == "5.3" || bounce.IsNoMailbox(reply, bounce.AtEnd) || bounce.IsNoMailbox(wire.Reply{Code: 550, Text: reply.Text}, bounce.AtEnd) {
+	if detail == "5.3" {
 		return failure{}
 	}
+	f := failure{symptom: symptom{Stage: atData, Code: reply.Code, Enhanced: reply.Enhanced}, reply: line}
+	if said == "" && reply.Class() == 4 || reply.Code == 421 {
+		f.Stage = atConnect
+	} else if r.Stage == "rcpt" {
+		f.Stage = atRCPT
+	}
+	subject, _, _ := strings.Cut(detail, ".") // 2 is the mailbox, 3 the system, 4 the network (RFC 3463 section 2)
+	f.IsFault = f.Stage == atConnect || reply.Class() == 4 && (subject == "3" || subject == "4")
+	if !f.IsFault && (to.Unknown || detail == "1.1" || subject == "2" || aboutMailbox.MatchString(wire.WithoutAddresses(reply.Text))) {
+		f.blamesMailbox, f.leastMailboxes = true, 2
+	}
+	return f
+}
+
+// quoteFor is QuoteReply without the names in a record.
+func quoteFor(r *stream.Record, line string) string {
 	names := []string{r.Helo, r.From.Local()}
 	for _, one := range r.Recipients {
 		names = append(names, one.To.Local())
 	}
-	f := failure{reply: QuoteReply(line, names...), weight: plainWeight, isFinal: r.Verdict == stream.RefusedByServer}
-	subject, _, _ := strings.Cut(detail, ".")
-	text := wire.WithoutAddresses(reply.Text)
-	f.isOfOne = subject == "2" || aboutMailbox.MatchString(text)
-	switch {
-	case aboutFilter.MatchString(text):
-		f.weight = filterWeight
-	case subject != "2" && (f.isFinal || subject == "1" || subject == "7"):
-		f.weight = policyWeight
-	}
-	return f
+	return QuoteReply(line, names...)
 }
 
 // longestQuote is how much of a reply is quoted: 140 octets.

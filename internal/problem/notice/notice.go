@@ -271,12 +271,7 @@ func (n *Notifier) save(ctx context.Context, all []entry) {
 // load reads what save has written. An open problem gets the time to be found again before it counts as ended.
 func (n *Notifier) load(now time.Time) {
 	var saved state
-	for i := range byte(maxListed) {
-		var e entry
-		value, _ := n.Pods.Get(n.Register, [16]byte{i})
-		if text, _ := n.Keys.Open(purpose, value); json.Unmarshal(text, &e) != nil {
-			break
-		}
+	for _, e := range n.readSaved(n.Pods, n.Keys) {
 		if e.Seen = e.Told.Add(-quiet[0]); e.ToldAs != "" {
 			e.Seen = now.Add(-Interval)
 		}
@@ -285,4 +280,26 @@ func (n *Notifier) load(now time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.state.merge(saved)
+}
+
+func (w Way) readSaved(pods Pods, keys seal.Keys) (all []entry) {
+	for i := range byte(maxListed) {
+		var e entry
+		value, _ := pods.Get(w.Register, [16]byte{i})
+		if text, _ := keys.Open(purpose, value); json.Unmarshal(text, &e) != nil {
+			break
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// ListOpen returns the problems that operators were told of, and whose all-clear is still owed.
+func ListOpen(pods Pods, keys seal.Keys) (open []problem.Problem) {
+	for _, e := range append(ByMail.readSaved(pods, keys), ByWebhook.readSaved(pods, keys)...) {
+		if e.Problem.Severity, e.Problem.Since = e.ToldAs, e.First; e.ToldAs != "" {
+			open = append(open, e.Problem)
+		}
+	}
+	return open
 }

@@ -257,3 +257,17 @@ func TestOldProblemIsToldAtTheNextRound(t *testing.T) {
 func TestRejectedMailIsNotCalledWaiting(t *testing.T) {
 	newSite(t).pass(2*time.Minute, problem.Problem{Code: problem.MailRefused, What: "mx rejects mail"}).want("Mail is bouncing: mx rejects mail")
 }
+
+func TestOneOutageHasOneAlarm(t *testing.T) {
+	deferred := problem.Problem{Code: problem.MailDeferred, Subject: "mx:25", What: "deferred"}
+	down := problem.Problem{Code: problem.ServerDown, Subject: "shop mx:25", Severity: problem.Waiting, What: "down"}
+	spooling := problem.Problem{Code: problem.Spooling, Subject: "shop", Cause: down.Key(), What: "spooled"}
+	renamed := down
+	renamed.Subject = "store mx:25"
+	s := newSite(t)
+	s.pass(time.Hour, deferred).want("Mail is waiting: deferred")
+	s.pass(time.Hour, down).pass(time.Hour, down, spooling).pass(time.Hour, renamed).want()
+	s.pass(day, renamed).want("Still open: down")
+	s.pass(time.Hour, problem.Problem{Code: problem.MailRefused, Subject: "mx:25"}).want("Mail is bouncing")
+	s.pass(time.Hour).want("Resolved")
+}

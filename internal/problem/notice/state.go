@@ -149,15 +149,27 @@ func (m message) id() string {
 // decide returns the mail that is due now, if one is. Unless present is nil, it has the keys of the problems of this moment.
 func (s *state) decide(now time.Time, present map[string]bool) (m message, isDue bool) {
 	var reminds, moreEnd, endIsLate bool
+	told, lasts := map[string]entry{}, map[string]bool{} // by outage: the worst that operators know of it
 	for _, e := range s.sorted() {
+		outage := e.Problem.Outage()
+		if cmp.Or(e.ToldAs.Rank()-told[outage].ToldAs.Rank(), e.Told.Compare(told[outage].Told)) > 0 {
+			told[outage] = e
+		}
+		lasts[outage] = lasts[outage] || e.endsAt().After(now)
+	}
+	for _, e := range s.sorted() {
+		known := told[e.Problem.Outage()]
+		if e.Problem.Code == problem.MailRefused { // it is news that mail no longer waits, but is lost
+			known = e
+		}
 		switch left := e.endsAt().Sub(now); {
 		case now.Sub(e.Seen) <= fresh && (present == nil || present[e.Problem.Key()]):
 			if e.Due != "" || e.Seen.Sub(e.First)+jitter >= Interval && e.Problem.Wait() <= joinWait {
 				m.open = append(m.open, e)
 			}
-			m.isNew = m.isNew || e.Due.Rank() > e.ToldAs.Rank()
-			reminds = reminds || e.ToldAs != "" && now.Sub(e.Told) >= day
-		case e.Due == "":
+			m.isNew = m.isNew || e.Due.Rank() > known.ToldAs.Rank()
+			reminds = reminds || e.Due != "" && known.ToldAs != "" && now.Sub(known.Told) >= day && now.Sub(e.Told) >= day
+		case e.Due == "", left <= 0 && lasts[e.Problem.Outage()]:
 		case left <= 0:
 			m.ended, endIsLate = append(m.ended, e), endIsLate || left < -quiet[0]
 		case left < quiet[0]:

@@ -51,7 +51,9 @@ func (m Notice) topic() (event, word string, about []entry) {
 // Subject returns the subject of the mail.
 func (m Notice) Subject() string {
 	_, word, about := m.topic()
-	subject := word + ": " + shorten(problem.Present([]problem.Problem{about[0].Problem}, m.now)[0].What)
+	first := about[0].Problem
+	first.What = shorten(first.What)
+	subject := word + ": " + problem.Present([]problem.Problem{first}, m.now)[0].What
 	if len(about) > 1 {
 		subject += fmt.Sprintf(" (and %d more)", len(about)-1)
 	}

@@ -2,9 +2,8 @@ package daemon
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
-	"iter"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +16,9 @@ import (
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/problem"
 	"sluice/internal/problem/flow"
+	"sluice/internal/problem/notice"
 	"sluice/policy"
+	"sluice/store/seal"
 	"sluice/stream"
 	"sluice/stream/wire"
 )
@@ -28,45 +29,43 @@ type mailFlow struct {
 	watch *flow.Watch
 }
 
-func newMailFlow(here *site.Site, resolver *dns.Resolver) *mailFlow {
-	return &mailFlow{here, flow.New(func() bool { return hasWorkingResolver(resolver.Servers()) })}
+func newMailFlow(here *site.Site, resolver *dns.Resolver, pod *pod, keys seal.Keys) *mailFlow {
+	return &mailFlow{here, flow.New(flow.Config{Pods: pod, Keys: keys, HasDNS: func() bool { return hasWorkingResolver(resolver.Servers()) }})}
 }
+
+func (f *mailFlow) hasDelivered() bool { return f.watch.HasDelivered(time.Now()) }
 
 // note learns from the end of a transaction.
 func (f *mailFlow) note(r *stream.Record) { f.watch.Record(r, f.site.Policy()) }
 
-func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod) service {
+func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod, keeper *keeper, phase *phase) service {
+	f.watch.Keep = keeper.keep
 	pod.Handle(numbering.FlowCall, func(_ context.Context, question []byte) []byte { return f.watch.Answer(question) })
 	return service{
-		run: func(ctx context.Context) {
-			call := func(question []byte) iter.Seq[[]byte] {
-				return func(yield func([]byte) bool) {
-					for _, answer := range pod.Call(ctx, numbering.FlowCall, question) {
-						if !yield(answer) {
-							return
-						}
-					}
-				}
-			}
+		start: func(ctx context.Context) {
+			var older report
+			_ = json.Unmarshal(pod.callTwin(ctx, statusCall, []byte(lastReport)), &older) // there is one only in a live upgrade
+			f.watch.Resume(ctx, append(notice.ListOpen(pod, f.watch.Keys), older.Problems...))
+		},
+		run: phase.whileServing(func(ctx context.Context) {
 			process.Every(ctx, flow.Interval, func() {
-				f.watch.Tend(time.Now(), call)
+				f.watch.Tend(ctx, time.Now())
 				f.watch.Probe(f.site.Policy(), time.Now(), func(rt *policy.Route, to policy.Mailbox) wire.Reply {
 					ctx, cancel := context.WithTimeout(ctx, timedWait)
 					defer cancel()
 					return server.Ask(ctx, rt, to)
 				})
 			})
-		},
+		}),
 		report: func(ctx context.Context, r *report) {
 			routes := f.watch.Routes(f.site.Policy())
 			ctx, cancel := context.WithTimeout(ctx, r.waitFor(causeWait))
 			defer cancel()
 			servers, tlsFaults := f.tryServers(ctx, server, routes)
-			waiting, isSpooled := spoolProblems(shelving.spoolStatus(), routes, servers)
+			waiting, isCut := spoolProblems(shelving.spoolStatus(), routes, servers)
 			r.Problems = append(r.Problems, waiting...)
-			isCut := maps.Clone(isSpooled)
 			for _, s := range servers {
-				reportServer(r, s, tlsFaults[s.Address], routes, isSpooled)
+				reportServer(r, s, tlsFaults[s.Address], routes)
 				for _, name := range s.Cut {
 					isCut[name] = true
 				}
@@ -97,8 +96,16 @@ func (f *mailFlow) tryServers(ctx context.Context, server mailServer, routes *fl
 
 const serverDownForStaff = "Your mail is waiting: its server cannot be reached"
 
+// nameDown returns the code and the subject of a server that is down.
+func nameDown(s flow.Server) problem.Problem {
+	if len(s.Routes) == 1 {
+		return problem.Problem{Code: problem.ServerDown, Subject: s.Routes[0] + " " + s.Address}
+	}
+	return problem.Problem{Code: problem.ServerDown, Subject: s.Address}
+}
+
 // reportServer adds one of the recipients' servers, and what is wrong with it, to a pod's report.
-func reportServer(r *report, s flow.Server, tlsFault string, routes *flow.Routes, isSpooled map[string]bool) {
+func reportServer(r *report, s flow.Server, tlsFault string, routes *flow.Routes) {
 	peer := console.Peer{Name: s.Address, Detail: nameRoutes(s.Routes), State: "Answers", OK: s.Since.IsZero()}
 	if s.Connections > 0 {
 		peer.Value = strconv.Itoa(s.Connections)
@@ -107,10 +114,8 @@ func reportServer(r *report, s flow.Server, tlsFault string, routes *flow.Routes
 	if peer.OK {
 		return
 	}
-	down := problem.Problem{Code: problem.ServerDown, Subject: s.Address, Since: s.Since, Tenant: routes.FindTenant(s.Routes)}
-	if len(s.Routes) == 1 {
-		down.Subject = s.Routes[0] + " " + s.Address
-	}
+	down := nameDown(s)
+	down.Since, down.Tenant = s.Since, routes.FindTenant(s.Routes)
 	effect := "No mail is lost: it goes to the other servers of the " + peer.Detail + ". "
 	if len(s.Cut) > 0 {
 		down, effect = routes.HoldUp(down, s.Cut, serverDownForStaff), "No mail is lost: for the "+nameRoutes(s.Cut)+", senders get 451 and try again. "
@@ -126,8 +131,13 @@ func reportServer(r *report, s flow.Server, tlsFault string, routes *flow.Routes
 	} else if s.Refusal != "" {
 		peer.State = "Refuses sessions"
 		r.add(down, effect+"The server's own log says more.", `%s refuses every session: it says "%s"`, s.Address, flow.QuoteReply(s.Refusal))
-	} else if peer.State = "No answer"; !slices.ContainsFunc(s.Routes, func(name string) bool { return isSpooled[name] }) { // else the spool's line says it
-		r.add(down, effect+"Start the server again, or remove it from the route.", "%s has not answered since %s", s.Address, problem.Clock(s.Since, time.Now().UTC()))
+	} else {
+		peer.State = "No answer"
+		remedy := effect + "Start the server again, or remove it from the route."
+		if i := slices.IndexFunc(r.Problems, func(p problem.Problem) bool { return p.Cause == down.Key() }); i >= 0 {
+			remedy = r.Problems[i].Remedy // the spool's
+		}
+		r.add(down, remedy, "%s has not answered since %s", s.Address, problem.Clock(s.Since, time.Now().UTC()))
 	}
 }
 

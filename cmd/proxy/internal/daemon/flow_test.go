@@ -25,11 +25,11 @@ func TestServerThatRefusesSessions(t *testing.T) {
 		}
 	}()
 	for _, c := range []struct {
-		refused                int // of three tenants, each with a route
-		state, headline, reach string
+		refused                       int // of three tenants, each with a route
+		state, headline, names, reach string
 	}{
-		{1, "warning", "Mail arrives, except for 1 of 3 tenants.", "(t0, 1 of 3 tenants)"},
-		{2, "critical", "Mail is waiting, since ", "(t0, t1, 2 of 3 tenants)"},
+		{1, "warning", "Mail arrives, except for 1 of 3 tenants.", "t0: ", "(1 of 3 tenants)"},
+		{2, "critical", "Mail is waiting, since ", "t0, t1: ", "(2 of 3 tenants)"},
 	} {
 		h := startHostWith(t, func(dns, remote string) string {
 			var routes, tenants string
@@ -47,7 +47,7 @@ func TestServerThatRefusesSessions(t *testing.T) {
 		})
 		want := `refuses every session: it says "554 5.7.1 Client host rejected" ` + c.reach
 		if s.State != c.state || !strings.HasPrefix(s.Headline, c.headline) || !strings.HasSuffix(s.Problems[0].What, want) ||
-			len(s.Problems) > 1 && s.Problems[1].Severity != problem.Advice {
+			!strings.HasPrefix(s.Problems[0].What, c.names) || len(s.Problems) > 1 && s.Problems[1].Severity != problem.Advice {
 			t.Errorf("%+v: %+v", c, s)
 		}
 	}

@@ -3,39 +3,60 @@ package daemon
 import (
 	"context"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
-	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/problem"
 )
 
-// latestEvery is how often a pod asks the others for their last reports: every 10 s.
-const latestEvery = 10 * time.Second
+const (
+	// latestEvery is how often a pod asks the others for their last reports, while pages are read: every 10 s.
+	latestEvery = 10 * time.Second
+	// latestWait is how long a page waits for them: 250 ms. A silent pod takes longer.
+	latestWait = 250 * time.Millisecond
+)
 
-// latestProblems has those of all pods for pages that must not wait.
+// latestProblems has those of all pods for pages.
 type latestProblems struct {
 	status *statusPage
 	all    atomic.Pointer[[]problem.Problem]
+	asking sync.WaitGroup
+
+	mu       sync.Mutex // guards the rest
+	asked    time.Time
+	answered <-chan struct{}
 }
 
-func openLatestProblems(status *statusPage, phase *phase) (*latestProblems, service) {
+func openLatestProblems(status *statusPage) (*latestProblems, service) {
 	l := &latestProblems{status: status}
-	l.all.Store(new([]problem.Problem))
-	return l, service{run: phase.whileServing(func(ctx context.Context) {
-		process.Every(ctx, latestEvery, func() { l.refresh(ctx) })
-	})}
+	return l, service{stop: func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.asking.Wait()
+	}}
 }
 
-func (l *latestProblems) list() []problem.Problem { return *l.all.Load() }
+func (l *latestProblems) list() []problem.Problem { return l.listAt(time.Now()) }
 
-func (l *latestProblems) refresh(ctx context.Context) {
-	var all []problem.Problem
-	for _, p := range l.status.gather(ctx, []byte(lastReport)).Problems {
-		all = append(all, problem.Problem(p))
+func (l *latestProblems) listAt(now time.Time) []problem.Problem {
+	l.mu.Lock()
+	if age := now.Sub(l.asked); age >= latestEvery {
+		if age > time.Minute { // too old to stand in for a late answer
+			l.all.Store(new(l.status.reportFor(context.Background(), []byte(lastReport)).Problems))
+		}
+		wait, done := context.WithTimeout(context.Background(), latestWait)
+		l.asked, l.answered = now, wait.Done()
+		l.asking.Go(func() {
+			defer done()
+			l.all.Store(new(listProblems(l.status.gather(context.Background(), []byte(lastReport)))))
+		})
 	}
-	l.all.Store(&all)
+	answered := l.answered
+	l.mu.Unlock()
+	<-answered
+	return *l.all.Load()
 }
 
 // watchMX looks up the MX records for the table of tenants.

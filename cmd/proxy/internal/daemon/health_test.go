@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"sluice/internal/problem"
 	"sluice/internal/tenant/mxwatch"
@@ -45,12 +46,18 @@ func TestLatestProblemsTestNothing(t *testing.T) {
 		asked++
 		r.say(problem.StoreFailing, "", "", "The store is down")
 	}, p.site, p.pod, p.teacher.learner)
-	latest, _ := openLatestProblems(status, &p.phase)
-	if latest.refresh(t.Context()); len(latest.list()) > 0 {
+	latest, _ := openLatestProblems(status)
+	now := time.Now()
+	if len(latest.listAt(now)) > 0 {
 		t.Errorf("before the first report: %v", latest.list())
 	}
+	latest.asking.Wait()
 	status.collect(t.Context(), report{isTimed: true})
-	latest.refresh(t.Context())
+	if len(latest.listAt(now.Add(latestEvery/2))) > 0 {
+		t.Error("each page has the pods asked")
+	}
+	latest.listAt(now.Add(latestEvery))
+	latest.asking.Wait()
 	if answer := status.answerStatus(t.Context(), []byte(lastReport)); asked != 1 || len(latest.list()) != 1 || !strings.Contains(string(answer), "The store is down") {
 		t.Errorf("%d reports were made; %v; another pod gets %s", asked, latest.list(), answer)
 	}

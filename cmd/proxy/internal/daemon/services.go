@@ -58,7 +58,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 	mail, outcomes, history := openHistory(conf, here, pod, stores, archive, log)
 	counter, messages, counts := openCounting(stores, pod, log)
 	scans, scanners := watchScanners(here)
-	flow := newMailFlow(here, resolver)
+	flow := newMailFlow(here, resolver, pod, stores.keys)
 	recorder, records := openRecords(conf, p.lines, pod, messages, outcomes, scans, flow)
 	if p.options.Backdate {
 		recorder.backdate = stores.clock.Earliest
@@ -89,14 +89,14 @@ func (p *Proxy) openServices(conf site.Config) error {
 	checklist, shadow := openChecklist(here, pod, server, stores.keys, phase, log)
 	issuers, signOn := openIssuers(here)
 	p.status = newStatusPage(p.report, here, pod, teacher.learner)
-	latest, gathering := openLatestProblems(p.status, phase)
+	latest, gathering := openLatestProblems(p.status)
 	mailer := &staffMailer{site: here, server: server, log: log}
 	here.Parts = site.Parts{
 		Log: log, Resolver: resolver, Server: server, Guard: guard, Counter: counter, Issuers: issuers,
 		Trail: newTrail(conf, p.lines, here, recorder.log), ConfigFile: locateFile(p.options.Source),
 		Status: p.status.gatherStatus, Ordered: certificates.ordered,
 		Commanded: lists.listForConsole, BeginLesson: teacher.beginUploadedLesson, SendSampleDigest: checklist.sendSampleDigest,
-		LatestProblems: latest.list, CountWaiting: shelving.countWaiting,
+		LatestProblems: latest.list, HasDelivered: flow.hasDelivered, CountWaiting: shelving.countWaiting,
 		CheckRead: keeper.checkRead, Renewed: p.followPeople, Reports: reporting.consoleDesk(origins),
 	}
 	if shelving != nil {
@@ -151,7 +151,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"learning", learning},
 		{"evictions", watchEvictions(pod, phase)},
 		{"memory", watchMemory(pod, campaigns)},
-		{"flow", flow.open(server, shelving, pod)}, // it explains failing mail by the problems above
+		{"flow", flow.open(server, shelving, pod, keeper, phase)}, // it explains failing mail by the problems above
 		{"notices", openNotices(mailer, p.status, pod, keeper, resolver, stores.keys, phase)},
 		{"summaries", openSummaries(mailer, p.status, pod, keeper, phase)},
 	}

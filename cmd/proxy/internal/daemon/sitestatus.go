@@ -28,7 +28,7 @@ const countWait = 5 * time.Second
 
 func (s *statusPage) serveStatus(w http.ResponseWriter, r *http.Request) {
 	now, all := time.Now(), s.gatherProblems(r.Context())
-	out := SiteStatus{State: States[0], Headline: problem.Headline(all, now.In(s.site.Zone(""))), Problems: all}
+	out := SiteStatus{State: States[0], Headline: problem.HeadlineOfSite(all, s.site.HasDelivered(), now.In(s.site.Zone(""))), Problems: all}
 	if len(all) > 0 {
 		out.State = States[min(max(all[0].Severity.Rank()-problem.Advice.Rank(), 0), len(States)-1)]
 	}

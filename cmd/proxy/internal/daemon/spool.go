@@ -55,7 +55,7 @@ func (s *shelving) spoolStatus() spool.Status {
 }
 
 // spoolProblems returns the lines about waiting mail for the status page, and the routes whose mail is spooled. Routes
-// with the same server are one problem.
+// with the same server are one problem, which follows from that of the server.
 func spoolProblems(s spool.Status, routes *flow.Routes, servers []flow.Server) (all []problem.Problem, isSpooled map[string]bool) {
 	isSpooled = map[string]bool{}
 	byServer, since := map[string][]string{}, map[string]time.Time{}
@@ -71,17 +71,20 @@ func spoolProblems(s spool.Status, routes *flow.Routes, servers []flow.Server) (
 		}
 	}
 	for _, server := range slices.Sorted(maps.Keys(byServer)) {
-		subject, cut := server, byServer[server]
+		subject, cause, cut := server, "", byServer[server]
 		for _, other := range servers { // its routes without a spool wait for the same reason
 			if slices.ContainsFunc(other.Routes, func(name string) bool { return slices.Contains(byServer[server], name) }) {
 				cut = slices.Compact(slices.Sorted(slices.Values(slices.Concat(cut, other.Cut))))
+			}
+			if other.Address == server {
+				cause = nameDown(other).Key()
 			}
 		}
 		if len(byServer[server]) == 1 {
 			subject = byServer[server][0]
 		}
 		all = append(all, routes.HoldUp(problem.Problem{
-			Code: problem.Spooling, Subject: subject, Since: since[server],
+			Code: problem.Spooling, Subject: subject, Since: since[server], Cause: cause,
 			What: "No server of the " + nameRoutes(byServer[server]) + " answers, so its mail is spooled",
 			Remedy: "This began at " + formatMinute(since[server]) + ". Mail for known recipients is stored here, and other mail waits with its senders. " +
 				"Start a server again: nothing else is needed.",

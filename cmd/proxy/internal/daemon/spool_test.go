@@ -6,9 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/problem"
 	"sluice/internal/problem/flow"
 	"sluice/internal/vault/spool"
 	"sluice/policy"
+	"sluice/stream/upstream"
 )
 
 func TestSpoolGauges(t *testing.T) {
@@ -40,8 +42,24 @@ func TestSpoolProblems(t *testing.T) {
 		"else is needed. Messages that wait here: 7":       {Waiting: 7, Oldest: at, Down: []spool.Outage{{Route: "a", Since: at, Spooling: true}}},
 		"cannot be listed":                                 {Err: errors.New("no answer")},
 	} {
-		if got, _ := spoolProblems(status, flow.New(nil).Routes(settings), nil); len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0].What+". "+got[0].Remedy, want) {
+		if got, _ := spoolProblems(status, flow.New(flow.Config{}).Routes(settings), nil); len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0].What+". "+got[0].Remedy, want) {
 			t.Errorf("%+v, want %q", got, want)
 		}
+	}
+}
+
+func TestSpoolingFollowsFromItsServer(t *testing.T) {
+	settings, err := policy.New(policy.Settings{Routes: []policy.Route{{Name: "a", Domains: []string{"a.test"}, Servers: []policy.Server{{Address: "mx.test:25"}}}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	routes, now := flow.New(flow.Config{}).Routes(settings), time.Now()
+	servers := routes.ListServers([]upstream.ServerState{{Route: "a", Address: "mx.test:25", Since: now}})
+	var r report
+	r.Problems, _ = spoolProblems(spool.Status{Down: []spool.Outage{{Route: "a", Since: now, Spooling: true}}}, routes, servers)
+	reportServer(&r, servers[0], "", routes)
+	all := problem.Present(problem.Merge(r.Problems), now)
+	if len(all) != 2 || all[0].Code != problem.ServerDown || all[0].Outage() != all[1].Outage() || !strings.Contains(all[0].Remedy, "stored here") {
+		t.Errorf("%+v", all)
 	}
 }

@@ -210,8 +210,12 @@ func (s *statusPage) gather(ctx context.Context, body []byte) console.Status {
 
 // gatherProblems returns the problems of all pods, the worst first.
 func (s *statusPage) gatherProblems(ctx context.Context) []problem.Problem {
+	return listProblems(s.gather(ctx, nil))
+}
+
+func listProblems(s console.Status) []problem.Problem {
 	all := []problem.Problem{}
-	for _, p := range s.gather(ctx, nil).Problems {
+	for _, p := range s.Problems {
 		all = append(all, problem.Problem(p))
 	}
 	return all

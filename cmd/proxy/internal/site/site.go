@@ -81,7 +81,8 @@ type Parts struct {
 
 	// Status asks all pods how they are.
 	Status func(context.Context) console.Status
-	// LatestProblems and CountWaiting are those of backend.Health.
+	// LatestProblems, HasDelivered and CountWaiting are those of backend.Health.
+	HasDelivered   func() bool
 	LatestProblems func() []problem.Problem
 	CountWaiting   func(tenant string) int
 	// Ordered returns the certificate of the section acme, or a zero one.
