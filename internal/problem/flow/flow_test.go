@@ -279,6 +279,28 @@ func TestReach(t *testing.T) {
 	})
 }
 
+func TestOneServerIsNeverSeveral(t *testing.T) {
+	s := newSite(t, 8, 1)
+	s.repeat(400, time.Second, func(int) { s.send(1, delivered) })
+	s.repeat(12, 20*time.Second, func(int) {
+		s.send(0, denied)
+		if all := s.problems(); len(all) > 0 && all[0].Subject != "t0.test:25" {
+			t.Errorf("%+v", all)
+		}
+	})
+	s.want("waiting mail_refused")
+
+	s = newSite(t, 8, 1)
+	s.down = []string{"t0.test:25"}
+	s.repeat(12, 20*time.Second, func(int) { s.send(0, "421 4.4.1 Gone") })
+	s.want("waiting server_down")
+	down := problem.Problem{Code: problem.ServerDown, Reach: new(problem.Reach)}
+	parts := []problem.Problem{down, {Code: problem.Spooling, Reach: down.Reach, Cause: down.Key()}}
+	if all := s.Complete(parts, map[string]bool{"of-t0": true}, s.Routes(s.policy), s.now); len(all) != 2 || all[0].Severity != problem.Waiting {
+		t.Errorf("with a spool: %+v", all)
+	}
+}
+
 func TestFullDiskAfterAnOutage(t *testing.T) {
 	s := newSite(t, 1, 0)
 	s.down = []string{"shared.test:25"}

@@ -119,7 +119,7 @@ func (r *Routes) describeDirection(all []problem.Problem, found map[place]streak
 	}
 	var told []int // the problems of this direction
 	for i, p := range all {
-		if !site.Outgoing && (p.Reach != nil || stopsScans(p)) {
+		if !site.Outgoing && p.Cause == "" && (p.Reach != nil || stopsScans(p)) {
 			told = append(told, i)
 		}
 	}
@@ -154,7 +154,7 @@ func (r *Routes) describeDirection(all []problem.Problem, found map[place]streak
 				open = append(open, at)
 			}
 		}
-		if len(open) > 0 {
+		if slices.ContainsFunc(open, func(at place) bool { return at.Server != open[0].Server }) {
 			r.setReach(&p, open, false)
 			all = append(all, rate(p, false))
 		}
