@@ -45,6 +45,7 @@ func (w *world) ail() *ailingSite {
 }
 
 func (s *ailingSite) LatestProblems() []problem.Problem        { return s.ofSite }
+func (s *ailingSite) HasDelivered() bool                       { return true }
 func (s *ailingSite) ProblemsOf(name string) []problem.Problem { return s.problems[name] }
 func (s *ailingSite) TenantNames() []string                    { return s.names }
 func (s *ailingSite) CountWaiting(name string) int {

@@ -70,8 +70,9 @@ func TestStatusQuotesPostfix(t *testing.T) {
 				t.Errorf("%+v", s)
 			}
 
+			age.Store(0) // a probe has failed in real time
 			set(c.repaired)
-			smtptest.Await(t, smtptest.Patience, "the all-clear", func() bool { return has("ok") })
+			smtptest.Await(t, smtptest.Patience, "the all-clear", func() bool { send(0); return has("ok") })
 		})
 	}
 }
