@@ -84,7 +84,7 @@ func (g *together) showStatus() {
 		})
 		g.await("a status without a fault", func() bool {
 			_, out := g.command(pod, "", "status")
-			return strings.Contains(out, "Mail is flowing.") && !strings.Contains(out, "pod_missing")
+			return strings.Contains(out, "Ready. No mail has been delivered yet.") && !strings.Contains(out, "pod_missing")
 		})
 	}
 }
