@@ -168,7 +168,7 @@ func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
 	}
 	if form := gateway.FormAt(h.name); form != 0 && h.domain != s.traits.from && namesTarget(h.name, rest) {
 		if form == gateway.Hinted {
-			s.traits.sum.AddTarget(h.name, h.domain, true)
+			s.traits.sum.AddTarget(h.name, h.domain, true, at.decoy)
 		}
 		return // the target is judged in its place
 	}
@@ -180,11 +180,11 @@ func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
 		return
 	}
 	if h.domain == s.traits.from {
-		s.traits.sum.AddTarget(h.name, h.domain, false)
+		s.traits.sum.AddTarget(h.name, h.domain, false, at.decoy)
 		return
 	}
 	k := s.kindOf(h)
-	s.traits.sum.AddTarget(h.name, h.domain, k&(sites.Short|sites.Hosting) != 0)
+	s.traits.sum.AddTarget(h.name, h.domain, k&(sites.Short|sites.Hosting) != 0, at.decoy)
 	s.traits.rented = s.traits.rented || k&(sites.Short|sites.Hosting) != 0 && !at.decoy
 	if t := &s.traits; (k != 0 || t.isLetter()) && !at.decoy && sums.IsForm(h.name, rest) {
 		if t.form = true; k&(sites.Short|sites.Hosting) != 0 {

@@ -50,6 +50,7 @@ func TestDecoyDoesNotHideALink(t *testing.T) {
 	checkExcuses(t, []excuseCase{
 		{"a@x.test", asPage + `Open<a href="https://bit.ly/a" style="position:fixed;inset:0"></a>`, "links.short"},
 		{"a@x.test", asPage + `Open<a href="https://evil.test/a" style="position:fixed;inset:0"></a>`, "links.lone"},
+		{"Netflix <info_at_netflix_com_k2@icloud.com>", asPage + `Call us<a href="https://netflix.com/"></a>`, "headers.from_brand"},
 		{"Health Rewards <a@caprice.test>", asPage + `<a href="http://caprice.test/4zAsct"><div style="background:url(cid:a)"></div></a>`, "links.throwaway"},
 		{"a@x.test", asPage + `<a href="https://x.test/"></a><a href="https://x.test/"><img src="cid:a"></a>` + away, "!links.lone !links.elsewhere"},
 		{"a@x.test", asPage + `<a href="https://a.r.us-east-1.awstrack.me/L0/https:%2F%2Fx.test%2Fa/1">Open</a>`, "!links.lone"},

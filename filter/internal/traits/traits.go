@@ -39,6 +39,7 @@ type Sum struct {
 
 	target  string // the registered domain to which links lead that readers can click
 	several bool   // they lead to others too
+	reached bool   // one is no decoy
 	joins   bool   // one leads to a meeting at Brand
 	strays  bool   // one has no place in an invitation to that
 	ways    ways
@@ -68,19 +69,19 @@ func Of(ch *filter.Channel, e *filter.Envelope, authenticates bool) *Sum {
 }
 
 // AddTarget notes the host and registered domain of a link that readers can click. shared reports that anybody can get a page there.
-// Only scanners may call it.
-func (s *Sum) AddTarget(host, domain string, shared bool) {
+// A decoy can only take an excuse away. Only scanners may call it.
+func (s *Sum) AddTarget(host, domain string, shared, decoy bool) {
 	s.several = s.several || shared || s.target != "" && s.target != domain
-	s.target = domain
+	s.target, s.reached = domain, s.reached || !decoy
 	if m, found := meetings[s.Brand]; found {
 		joins := m.join.MatchString(host)
-		s.joins, s.strays = s.joins || joins, s.strays || !joins && !m.help.MatchString(host)
+		s.joins, s.strays = s.joins || joins && !decoy, s.strays || !joins && !m.help.MatchString(host)
 	}
 }
 
 // OnlyTarget returns the registered domain to whose owner all links lead, or "".
 func (s *Sum) OnlyTarget() string {
-	if s.several {
+	if s.several || !s.reached {
 		return ""
 	}
 	return s.target
