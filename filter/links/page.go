@@ -173,7 +173,10 @@ func (p *page) plainText(z *tokenizer, b []byte, ascii bool) {
 }
 
 func isVisible(r rune) bool {
-	return r > ' ' && r <= '~' || unicode.In(r, unicode.L, unicode.N, unicode.P, unicode.S) && !unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r)
+	if r <= '~' {
+		return r > ' '
+	}
+	return unicode.In(r, unicode.L, unicode.N, unicode.P, unicode.S) && !unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r)
 }
 
 // fewLetters is the least text of a page that is more than a picture: 100 octets. A short answer
