@@ -50,6 +50,7 @@ func (ca *CA) PEM() []byte {
 func (ca *CA) Certificate(names ...string) tls.Certificate {
 	key := newKey()
 	tmpl := template(names[0])
+	tmpl.NotAfter = ca.cert.NotAfter // one from a later second would outlive its authority
 	for _, n := range names {
 		if ip := net.ParseIP(n); ip != nil {
 			tmpl.IPAddresses = append(tmpl.IPAddresses, ip)
