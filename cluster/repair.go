@@ -47,6 +47,9 @@ type repair struct {
 	last uint64
 }
 
+// isLacking reports whether r is for changes of a pod that has gone, and these are still missing.
+func (r repair) isLacking() bool { return r.gone != nil && r.gone.applied.Load() < r.last }
+
 // repairs are the snapshots still to be fetched.
 type repairs struct {
 	more chan struct{} // receives when a repair is added
@@ -120,13 +123,7 @@ func (p *Peer) compare(from *node, body []byte) error {
 // stayCurrent makes this pod ready, and then fetches snapshots when they are due, until ctx
 // ends.
 func (p *Peer) stayCurrent(ctx context.Context, list membership) {
-	if p.catchUp(ctx) {
-		for _, r := range p.repairs.takeAll() {
-			if r.gone != nil { // the first snapshot has made all others unnecessary
-				p.repairs.add(r)
-			}
-		}
-	}
+	p.catchUp(ctx)
 	if ctx.Err() != nil {
 		return
 	}
@@ -147,7 +144,7 @@ func (p *Peer) stayCurrent(ctx context.Context, list membership) {
 		}
 		p.awaitBacklog(ctx)
 		for _, r := range p.repairs.takeAll() {
-			if r.gone == nil || r.gone.applied.Load() < r.last {
+			if r.gone == nil || r.isLacking() {
 				p.repair(ctx, r)
 			}
 		}
@@ -156,8 +153,8 @@ func (p *Peer) stayCurrent(ctx context.Context, list membership) {
 
 // catchUp fetches the entries that other pods have. It waits first for streams to all of them,
 // which bring their latest changes, and then for a snapshot: in this order, no change is lost in
-// between. It reports whether there was a snapshot. The first pod finds none.
-func (p *Peer) catchUp(ctx context.Context) bool {
+// between. The first pod finds no snapshot.
+func (p *Peer) catchUp(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, startTime)
 	defer cancel()
 	enough := time.After(p.searchTime)
@@ -165,10 +162,17 @@ func (p *Peer) catchUp(ctx context.Context) bool {
 	for {
 		news, complete, ready := p.nodes.survey()
 		if ready && (complete || searched) && p.repair(ctx, repair{cause: "start"}) {
-			return true
+			// Its sender may lack the last changes of a dead pod. They cannot wait for repairDelay: once this pod
+			// is ready, the only one that has them may be replaced. All other repairs have become unnecessary.
+			for _, r := range p.repairs.takeAll() {
+				if r.isLacking() && !p.repair(ctx, r) {
+					p.repairs.add(r)
+				}
+			}
+			return
 		}
 		if !ready && searched {
-			return false
+			return
 		}
 		select {
 		case <-news:
@@ -176,7 +180,7 @@ func (p *Peer) catchUp(ctx context.Context) bool {
 			searched = true
 		case <-ctx.Done():
 			p.repairs.add(repair{cause: "start"})
-			return false
+			return
 		}
 	}
 }

@@ -117,6 +117,30 @@ func TestToldOnlySome(t *testing.T) {
 	})
 }
 
+// TestReplacedQuickly kills a pod that has told only one other of a change, and that one as soon as a
+// new pod is ready. The change must survive, whichever pod gave the new one its first snapshot.
+func TestReplacedQuickly(t *testing.T) {
+	for range 5 {
+		smtptest.Bubble(t, func(t *testing.T) {
+			w := newWorld(t)
+			pods := w.grow(5)
+			dies, knows := pods[1], pods[4]
+			knows.FirstSeen(context.Background(), triplet(2)) // a new pod waits only for those that have changes
+			w.part(func(a, b *pod) bool { return (a == dies || b == dies) && a != knows && b != knows })
+			dies.FirstSeen(context.Background(), triplet(1))
+			w.kill(dies)
+			w.add()
+			w.ready()
+			w.kill(knows)
+			time.Sleep(time.Minute)
+			same(t, w.alive(), 0)
+			if _, known := pods[0].FirstSeen(context.Background(), triplet(1)); !known {
+				t.Error("the triplet is lost")
+			}
+		})
+	}
+}
+
 // TestStopsWhileSlow stops a pod while another one is too slow. It must wait until the slow one has
 // all changes.
 func TestStopsWhileSlow(t *testing.T) {
