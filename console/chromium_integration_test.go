@@ -224,7 +224,7 @@ func TestOneTapInChromium(t *testing.T) {
 	}
 }
 
-// TestMenuInChromium compares the shortest and the longest menu on two pages of a phone, in all languages.
+// TestMenuInChromium unfolds and compares the shortest and the longest menu on two pages of a phone, in all languages.
 func TestMenuInChromium(t *testing.T) {
 	smtptest.Unraced(t, "TestEveryRoleAndRoute asks for the same pages")
 	ctx := browse(t)
@@ -236,10 +236,13 @@ func TestMenuInChromium(t *testing.T) {
 			chromedp.Navigate(address)); err != nil {
 			t.Fatal(err)
 		}
-		if !see[bool](t, ctx, `document.querySelector(".top nav").offsetHeight < 60 && document.documentElement.scrollWidth <= 390`) {
-			t.Errorf("%s: the menu has several rows, or the page is too wide", address)
+		if !see[bool](t, ctx, `!menu.checkVisibility() && document.documentElement.scrollWidth <= 390`) {
+			t.Errorf("%s: the menu is not folded, or the page is too wide", address)
 		}
-		return see[string](t, ctx, `[...document.querySelectorAll(".top nav a")].map(a => a.getBoundingClientRect().x).join()`)
+		if !see[bool](t, ctx, `document.querySelector("[popovertarget]").click(); menu.checkVisibility() && menu.scrollWidth <= 390`) {
+			t.Errorf("%s: the menu does not unfold, or is too wide", address)
+		}
+		return see[string](t, ctx, `[...menu.querySelectorAll("a")].map(a => a.getBoundingClientRect().y).join()`)
 	}
 	for _, who := range [][2]string{{"user", ann}, {"operator", ""}} {
 		link, err := w.core.Sessions.SignInLink(who[0], who[1])
@@ -252,9 +255,5 @@ func TestMenuInChromium(t *testing.T) {
 				t.Errorf("%s, in %s: the items move from %s to %s", who[0], code, first, second)
 			}
 		}
-	}
-	see[int](t, ctx, `document.querySelector(".top nav").scrollLeft = 100`)
-	if open(url + "/status"); see[int](t, ctx, `document.querySelector(".top nav").scrollLeft`) != 100 {
-		t.Error("the menu has scrolled back")
 	}
 }

@@ -46,6 +46,7 @@ var screens = []screen{
 	{"usage", "operator", "", "/usage", ""},
 	{"changes", "user", "it@school.test", "/changes", ""},
 	{"suspensions", "user", "it@school.test", "/suspensions", ""},
+	{"chooser", "operator", "", "/choose?owner=tenant:school", ""},
 	{"status", "operator", "", "/status", ""},
 }
 

@@ -59,7 +59,7 @@ func (c *Console) connect() {
 	c.tenants = tenants.New(c.core, c.settings)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
-		c.tenants.Subject(), overview.New(c.core).Subject(), c.status.Subject(), openAPISubject,
+		c.tenants.Subject(), overview.New(c.core).Subject(), c.status.Subject(), c.core.Rights.Chooser(), openAPISubject,
 	}
 	c.handler = web.NewHandler(c.core, c.subjects...)
 }

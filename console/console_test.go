@@ -48,6 +48,7 @@ func TestPagesAnswer(t *testing.T) {
 		{"tenant", "/tenants/school", "is in the configuration file", [4]int{303, 404, 404, 200}},
 		{"domain", "/domains/school.test", "DNS records", [4]int{303, 404, 200, 200}},
 		{"advanced", "/settings/tenant:school/advanced", "", [4]int{303, 404, 404, 404}}, // without provision.route; see provided_test.go
+		{"chooser", "/choose", "school.test", [4]int{303, 404, 200, 200}},
 		{"status", "/status", "has not answered since 13:42", [4]int{303, 404, 404, 200}},
 	} {
 		shown[c.page] = true

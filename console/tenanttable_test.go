@@ -85,7 +85,7 @@ func TestTenantsSortAndTheirFileAgrees(t *testing.T) {
 	for query, first := range map[string]string{
 		"":                          oddTenant + " clinic school shop000",
 		"sort=name&reverse=true":    "shop299 shop298",
-		"sort=trouble":              "school shop250 shop100 shop200 shop299 " + oddTenant,
+		"sort=trouble":              "school shop250 shop100 shop200 shop299 shop002 " + oddTenant,
 		"sort=trouble&q=shop2":      "shop250 shop200 shop299 shop201",
 		"sort=mail&q=shop007.test":  "shop007",
 		"sort=server":               "school shop250 shop100 " + oddTenant,

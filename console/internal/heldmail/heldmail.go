@@ -27,12 +27,16 @@ import (
 // A Mail is the held mail that one person may see, with the vault's copies and waiting mail.
 // No other file uses the Desk.
 type Mail struct {
-	c   *Pages
-	who *web.Person // nil: he can only open a link
+	c     *Pages
+	who   *web.Person // nil: he can only open a link
+	scope string      // of lists: see web.Call.Scope
 }
 
 // MailFor returns the held mail that p may see.
-func (c *Pages) MailFor(p *web.Person) Mail { return Mail{c, p} }
+func (c *Pages) MailFor(p *web.Person) Mail { return Mail{c: c, who: p} }
+
+// MailInScope is MailFor with lists that have only the mail of the owner whom the visitor has chosen.
+func (c *Pages) MailInScope(q *web.Call) Mail { return Mail{c, q.Who, q.Scope} }
 
 // sees reports whether the person may see what is held for a mailbox.
 func (m Mail) sees(mailbox string) bool {
@@ -47,7 +51,7 @@ func (m Mail) Administers(address string) bool {
 // List returns what a query finds. Mail to an address that has since become an alias is held for
 // the alias's mailbox, which may be in another tenant; so a page can be short without being the last.
 func (m Mail) List(ctx context.Context, q quarantine.Query) (quarantine.Page, error) {
-	q.Owners, q.Strays = m.c.rights.OwnersOf(m.who), q.Strays && m.who.Highest() >= web.Admin
+	q.Owners, q.Strays = m.c.rights.OwnersIn(m.who, m.scope), q.Strays && m.who.Highest() >= web.Admin
 	page, err := m.c.desk().ListPage(ctx, q)
 	page.Held = slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !m.sees(h.Rcpt) || h.IsStray() && !m.Administers(h.Rcpt) })
 	return page, vaultError(err)

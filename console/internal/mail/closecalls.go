@@ -43,7 +43,7 @@ func (c *Pages) listThresholds(q *web.Call) (all []threshold) {
 	} else if tenant, ours := c.setup.TenantOf(owner); ours && q.Who.Highest() >= web.Helpdesk {
 		owner = policy.TenantOwner + tenant // and not those of the own mailbox
 	}
-	t := c.setup.InForce(owner).Thresholds
+	t := c.setup.InForce(cmp.Or(q.Scope, owner)).Thresholds
 	for name, score := range map[string]*float64{"tag": t.Tag, "quarantine": t.Quarantine, "reject": t.Reject} {
 		if score != nil && *score > 0 {
 			all = append(all, threshold{name, *score})

@@ -47,6 +47,9 @@ func (c *Pages) queryOf(q *web.Call, s *heldmail.Shelf) (query quarantine.Query,
 		Text: mailquery.TrimQuestion(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
 		Asked: fields.Get("asked") != "", After: fields.Get("next"), Shelf: string(s.Kind), Mail: fields.Get("mail"),
 	}
+	if query.Rcpt == "" && web.IsMailbox(q.Scope) {
+		query.Rcpt = q.Scope
+	}
 	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail) > maxSearch {
 		return query, "", errLongSearch
 	}
@@ -75,7 +78,7 @@ func (c *Pages) queryOf(q *web.Call, s *heldmail.Shelf) (query quarantine.Query,
 		return query, query.Rcpt, nil
 	}
 	switch owner, unseen := c.rights.Owner(q.Who, query.Rcpt); {
-	case query.Rcpt == "" && (s == heldmail.CopyShelf || q.Who.Highest() == web.User):
+	case query.Rcpt == "" && q.Scope == "" && (s == heldmail.CopyShelf || q.Who.Highest() == web.User):
 		mailbox = q.Who.Mailbox
 	case query.Rcpt == "":
 	case unseen == nil && web.IsMailbox(owner):
@@ -126,7 +129,7 @@ func (c *Pages) findHeld(q *web.Call, s *heldmail.Shelf, mailbox string, query q
 	if s == heldmail.CopyShelf && mailbox == "" {
 		return page, nil // it asks for one
 	}
-	found, err := c.held.MailFor(q.Who).Search(q, mailbox, query)
+	found, err := c.held.MailInScope(q).Search(q, mailbox, query)
 	if errors.Is(err, quarantine.ErrAfter) {
 		return nil, web.ErrNext
 	}

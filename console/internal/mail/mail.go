@@ -255,7 +255,7 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	if query.Owners, err = c.rights.NarrowOwners(q.Who, fields.Get("tenant")); err != nil {
+	if query.Owners, err = c.rights.NarrowOwners(q, fields.Get("tenant")); err != nil {
 		return nil, err
 	}
 	query.Count = !q.JSON && q.Header.Get(refreshField) == ""

@@ -83,9 +83,9 @@ func (v *view) listPlaces() []web.Place {
 		held = "Quarantine" // "Held" is also an outcome, which is "Quarantined"
 	}
 	return []web.Place{
-		{Rank: 10, Path: "/mail", Name: "Mail", Least: web.User, On: true},
-		{Rank: 20, Path: heldmail.HeldShelf.Path, Name: held, Least: web.User, On: true},
-		{Rank: 30, Path: heldmail.WaitingShelf.Path, Name: heldmail.WaitingShelf.Name, Least: web.User, On: v.uses(heldmail.WaitingShelf)},
-		{Rank: 40, Path: heldmail.CopyShelf.Path, Name: heldmail.CopyShelf.Name, Least: web.User, On: v.uses(heldmail.CopyShelf)},
+		{Rank: web.Messages + 1, Path: "/mail", Name: "Mail", Least: web.User, On: true},
+		{Rank: web.Messages + 2, Path: heldmail.HeldShelf.Path, Name: held, Least: web.User, On: true},
+		{Rank: web.Messages + 3, Path: heldmail.WaitingShelf.Path, Name: heldmail.WaitingShelf.Name, Least: web.User, On: v.uses(heldmail.WaitingShelf)},
+		{Rank: web.Messages + 4, Path: heldmail.CopyShelf.Path, Name: heldmail.CopyShelf.Name, Least: web.User, On: v.uses(heldmail.CopyShelf)},
 	}
 }

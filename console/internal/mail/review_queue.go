@@ -68,7 +68,7 @@ func (c *Pages) findReviewRows(q *web.Call, t *table) error {
 // findUnjudged returns what is to review of the mail before until, and what was judged since a time. Both may be zero.
 // Unless deep is set, it stops early at a busy site, and has only the latest days.
 func (c *Pages) findUnjudged(q *web.Call, until, judged time.Time, deep bool) *reviewQueue {
-	asked, err := c.held.MailFor(q.Who).List(q.Context(), quarantine.Query{Asked: true, Limit: web.MaxRows})
+	asked, err := c.held.MailInScope(q).List(q.Context(), quarantine.Query{Asked: true, Limit: web.MaxRows})
 	r := &reviewQueue{Incomplete: err != nil || asked.Incomplete || asked.Next != "" || c.site.ReportDesk().CheckRead(q.Context()) != nil}
 	isAsked := map[string]bool{}
 	for _, h := range asked.Held {
@@ -105,7 +105,7 @@ func (c *Pages) findDailyCalls(q *web.Call, r *reviewQueue, until time.Time, dee
 	began, thresholds := c.setup.Now(), c.listReviewThresholds(q)
 	var near []tracking.Outcome
 	search := func(query tracking.Query, wanted func(*tracking.Outcome) bool) {
-		query.Owners, query.Since, query.Until = c.rights.OwnersOf(q.Who), startOf(now, -closeDays), until
+		query.Owners, query.Since, query.Until = c.rights.OwnersIn(q.Who, q.Scope), startOf(now, -closeDays), until
 		query.Judged, query.Limit, query.Depth = true, web.MaxRows, depth
 		for page := 1; ; page++ {
 			found, err := c.Mail.Search(q.Context(), query)

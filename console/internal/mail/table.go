@@ -142,7 +142,7 @@ func (c *Pages) findRows(q *web.Call, t *table) (err error) {
 		t.Rows = append(t.Rows, &tableRow{Message: m, Key: m.ID})
 	}
 	t.Rows, t.next = foldForwarded(t.Rows), t.Mail.Next
-	if len(t.fields) == 0 && t.Mail.base.Count && c.keepsReviews() { // its number costs searches, which other views save
+	if t.With("owner", "") == t.path && t.Mail.base.Count && c.keepsReviews() { // its number costs searches, which other views save
 		t.ToReview = c.findUnjudged(q, time.Time{}, time.Time{}, false)
 		if t.ToReview.Count == 0 && !t.ToReview.Since.IsZero() { // "0+" would say that there is little to do
 			t.ToReview = nil

@@ -55,7 +55,7 @@ func (c *Pages) showHours(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	owners, err := c.rights.NarrowOwners(q.Who, s.Typed())
+	owners, err := c.rights.NarrowOwners(&web.Call{Who: q.Who}, s.Typed()) // counts know no scope below a tenant
 	if err != nil {
 		return nil, err
 	}

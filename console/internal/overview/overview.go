@@ -90,8 +90,7 @@ func (c *Pages) coverageOf(r *stats.Result, begin time.Time) coverage {
 type subject struct {
 	Tenant *string `json:"tenant"` // nil: all
 
-	Own []string `json:"-"` // the tenants of a visitor who has several, but not all
-	Any bool     `json:"-"` // the visitor may name any of several tenants
+	Any bool `json:"-"` // the visitor may name any of several tenants
 }
 
 // row returns the name of the subject's row.
@@ -109,6 +108,9 @@ func (c *Pages) subjectOf(q *web.Call) (s subject, err error) {
 		return s, web.ErrNotFound
 	}
 	asked := strings.TrimSpace(q.URL.Query().Get("tenant"))
+	if tenant, ok := c.rights.TenantInScope(q); ok && asked == "" {
+		asked = policy.TenantOwner + tenant
+	}
 	name := strings.TrimPrefix(asked, policy.TenantOwner) // "tenant:" is the mail without a tenant
 	if q.Who.All || q.Who.Everywhere >= web.Admin {
 		named, _ := c.site.CountTenants()
@@ -127,9 +129,7 @@ func (c *Pages) subjectOf(q *web.Call) (s subject, err error) {
 	if !slices.Contains(own, name) {
 		return s, web.ErrNoTenant
 	}
-	if s.Tenant = &name; len(own) > 1 {
-		s.Own = own
-	}
+	s.Tenant = &name
 	return s, nil
 }
 
@@ -287,7 +287,7 @@ func (c *Pages) switchSummary(q *web.Call) (any, error) {
 	q.URL.RawQuery = "tenant=" + url.QueryEscape(change.Owner)
 	page, err := c.showOverview(q)
 	if err == nil {
-		page.(*Overview).Saved = c.gate.Saved(q, web.Note{Head: "Saved"})
+		page.(*Overview).Saved = c.gate.Saved(q, web.Note{Head: c.gate.SavedFor(q, change.Owner)})
 	}
 	return page, err
 }

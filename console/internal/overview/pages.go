@@ -53,6 +53,6 @@ type view struct {
 
 func (v *view) listPlaces() []web.Place {
 	return []web.Place{
-		{Rank: 100, Path: overviewPath, Name: "Overview", Least: web.Admin, On: v.pages.site.Counter() != nil},
+		{Rank: 1, Path: overviewPath, Name: "Overview", Also: []string{usagePath}, Least: web.Admin, On: v.pages.site.Counter() != nil},
 	}
 }

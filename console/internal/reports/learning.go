@@ -80,7 +80,9 @@ func (c *Pages) showLearning(q *web.Call) (any, error) {
 	if !c.site.Learns() {
 		return nil, errNoLearning
 	}
-	return c.newLearningPage(q.Who), nil
+	page := c.newLearningPage(q.Who)
+	page.Form.Tenant, _ = c.rights.TenantInScope(q)
+	return page, nil
 }
 
 // takeUpload learns from stored mail.

@@ -135,12 +135,15 @@ func (c *Pages) reportsBefore(q *web.Call, before *reported.Record) *List {
 		return list
 	}
 	list.Incomplete = desk.CheckRead(q.Context()) != nil
-	sieve := c.setup.SieveOf(q)
+	sieve, scope := c.setup.SieveOf(q), ScopeOf(q.Who)
+	if tenant, ok := c.rights.TenantInScope(q); ok {
+		scope = reported.Scope{Tenants: []string{tenant}}
+	}
 	read := func(after *titledReport, most int) []titledReport {
 		if after != nil {
 			before = after.Record
 		}
-		all, whole := c.addSubjects(q, desk.List(ScopeOf(q.Who), before, most)...)
+		all, whole := c.addSubjects(q, desk.List(scope, before, most)...)
 		list.Incomplete = list.Incomplete || !whole && len(sieve.Words) > 0
 		return all
 	}

@@ -67,7 +67,7 @@ type view struct {
 
 func (v *view) listPlaces() []web.Place {
 	return []web.Place{
-		{Rank: 60, Path: web.ReportsPath, Name: "Reports", Least: web.User, On: v.pages.setup.TakesReports()},
-		{Rank: 110, Path: web.LearningPath, Name: "Learning", Least: web.Admin, On: v.pages.site.Learns()},
+		{Rank: web.Messages + 5, Path: web.ReportsPath, Name: "Spam reports", Least: web.User, On: v.pages.setup.TakesReports()},
+		{Rank: web.Filtering + 3, Path: web.LearningPath, Name: "Learning", Least: web.Admin, On: v.pages.site.Learns()},
 	}
 }

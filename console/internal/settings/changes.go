@@ -70,7 +70,7 @@ func (c *Pages) changesBefore(q *web.Call, before time.Time) *changePage {
 		if after != nil {
 			before = after.Time
 		}
-		for _, r := range judge.findChanges(p, before, most) {
+		for _, r := range judge.findChanges(p, q.Scope, before, most) {
 			all = append(all, change{
 				Time: r.Time, Who: r.Who, Owner: r.Owner, Kind: r.Kind, Name: judge.nameOfBanned(p, r), Before: r.Before, After: r.Value,
 				MayUndo: r.Stands && judge.mayUndo(p, r), Replaced: !r.Stands && !web.IsAccess(r.Kind),
@@ -95,9 +95,19 @@ func (c *Pages) changesBefore(q *web.Call, before time.Time) *changePage {
 }
 
 // findChanges returns the records for a page. They include the time in which p had an address that she has given up.
-func (c *Pages) findChanges(p *web.Person, before time.Time, most int) []settings.Record {
-	found := c.Book.Changes(settings.Filter{Owner: c.sees(p), Before: before, Limit: most, Present: !p.All, Within: c.rights.ReachOf(p)})
-	if p.All {
+func (c *Pages) findChanges(p *web.Person, scope string, before time.Time, most int) []settings.Record {
+	sees, within := c.sees(p), c.rights.ReachOf(p)
+	wants := sees
+	if scope != "" {
+		wants = func(owner string) bool {
+			return slices.Contains(c.setup.Levels(owner), scope) && (sees == nil || sees(owner))
+		}
+		if tenant, _ := c.setup.TenantOf(scope); tenant != "" {
+			within = []string{policy.TenantOwner + tenant}
+		}
+	}
+	found := c.Book.Changes(settings.Filter{Owner: wants, Before: before, Limit: most, Present: !p.All, Within: within})
+	if p.All || scope != "" && scope != p.Mailbox {
 		return found
 	}
 	for old, rename := range tenure.ListGivenUp(c.setup.Tenures(), tenure.ListOwn(c.setup.Tenures(), p.Mailbox, p.Addresses)) {

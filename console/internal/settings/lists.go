@@ -37,7 +37,6 @@ type listPage struct {
 	Banned    *bannedBoxes  `json:"-"` // nil: not for this visitor
 	Reported  []reports.Row `json:"-"` // senders whose mail is tagged for a mailbox
 	Owner     string        `json:"-"`
-	Owners    []web.Choice  `json:"-"`
 	MayChange bool          `json:"-"`
 	Saved     *web.Note     `json:"-"`
 	Pasted    string        `json:"-"` // entries that were refused; Wrong says why
@@ -55,7 +54,7 @@ func (c *Pages) showLists(q *web.Call) (any, error) {
 }
 
 func (c *Pages) listsOf(p *web.Person, owner string) *listPage {
-	page := &listPage{Owner: owner, Owners: c.rights.ChoicesWithGroups(p, owner), MayChange: c.rights.MaySet(p, owner, settings.Allow)}
+	page := &listPage{Owner: owner, MayChange: c.rights.MaySet(p, owner, settings.Allow)}
 	file := c.Site.File(owner)
 	page.Banned = c.bannedBoxesOf(p, owner, file.Banned)
 	page.Allow = c.entries(owner, settings.Allow, file.Allow)

@@ -81,8 +81,8 @@ type view struct {
 
 func (v *view) listPlaces() []web.Place {
 	return []web.Place{
-		{Rank: 50, Path: "/lists", Name: "Lists", Least: web.User, On: true},
-		{Rank: 70, Path: "/settings", Name: "Settings", Least: web.User, On: true},
-		{Rank: 90, Path: "/changes", Name: "Changes", Least: web.User, On: v.Staff() || v.HasVault()}, // users see there who has read their mail
+		{Rank: web.Filtering + 1, Path: "/lists", Name: "Lists", Least: web.User, On: true},
+		{Rank: web.Filtering + 2, Path: "/settings", Name: "Settings", Also: []string{web.RulesPath, "/domains"}, Least: web.User, On: true},
+		{Rank: web.Administration + 4, Path: "/changes", Name: "Changes", Least: web.User, On: v.Staff() || v.HasVault()}, // users see there who has read their mail
 	}
 }

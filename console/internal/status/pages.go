@@ -69,7 +69,7 @@ type view struct {
 
 func (v *view) listPlaces() []web.Place {
 	return []web.Place{
-		{Rank: 120, Path: suspensionsPath, Name: "Suspended", Least: web.Admin, On: v.showsSuspensions()},
-		{Rank: 140, Path: "/status", Name: "Status", Least: web.Operator, On: true},
+		{Rank: web.Administration + 3, Path: suspensionsPath, Name: "Suspended", Least: web.Admin, On: v.showsSuspensions()},
+		{Rank: web.Administration + 5, Path: "/status", Name: "Status", Also: []string{web.ChecklistPath}, Least: web.Operator, On: true},
 	}
 }

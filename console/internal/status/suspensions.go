@@ -57,11 +57,13 @@ func (c *Pages) listSuspensions(q *web.Call) (any, error) {
 	if c.suspensions() != nil && c.suspensions().Renew(q.Context()) != nil {
 		return nil, errSuspensionsUnread
 	}
-	return c.newSuspensionPage(q.Who), nil
+	return c.newSuspensionPage(q), nil
 }
 
-func (c *Pages) newSuspensionPage(p *web.Person) *suspensionPage {
-	return &suspensionPage{Suspensions: c.suspensionsOf(p), Tenants: p.SeesAll() || len(p.Tenants) > 1}
+func (c *Pages) newSuspensionPage(q *web.Call) *suspensionPage {
+	tenant, narrowed := c.rights.TenantInScope(q)
+	all := slices.DeleteFunc(c.suspensionsOf(q.Who), func(s web.Suspension) bool { return narrowed && s.Tenant != tenant })
+	return &suspensionPage{Suspensions: all, Tenants: q.Who.SeesAll() || len(q.Who.Tenants) > 1}
 }
 
 // resumeSender ends a suspension, once that is recorded. Another tenant's is answered like none.
@@ -95,7 +97,7 @@ func (c *Pages) resumeSender(q *web.Call) (any, error) {
 	if q.JSON {
 		return s, nil
 	}
-	page := c.newSuspensionPage(q.Who)
+	page := c.newSuspensionPage(q)
 	page.Saved = &web.Note{Head: s.Address + " may send again", Text: "Mail that waits in your mail server’s queue leaves at its next attempt."}
 	return page, nil
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -28,7 +27,6 @@ type mailboxPage struct {
 	Directory *directoryState     `json:"directory,omitempty"`
 
 	Owner      string               `json:"-"`
-	Owners     []web.Choice         `json:"-"`
 	Size       int                  `json:"-"` // addresses in the whole list
 	Search     string               `json:"-"`
 	Listed     bool                 `json:"-"` // "recipients: listed"
@@ -54,34 +52,26 @@ func (c *Pages) listOf(q *web.Call) (list mailboxes.List, owner string, err erro
 	if c.site.Incomplete() {
 		return list, "", web.ErrIncomplete
 	}
-	return c.mailboxesOf(tenant), owner, nil
+	return c.setup.MailboxesOf(tenant), owner, nil
 }
 
-func (c *Pages) mailboxesOf(tenant string) mailboxes.List {
-	owns := func(domain string) bool { name, ok := c.Site.TenantOf(domain); return ok && name == tenant }
-	return mailboxes.List{Index: c.setup.MailboxIndex(), Tenant: tenant, Owns: owns, Groups: c.site.GroupNames(tenant)}
-}
-
-// listChoices returns the lists that a page offers to p. here is the owner that it shows; "": none yet.
-func (c *Pages) listChoices(p *web.Person, here string) []web.Choice {
-	return slices.DeleteFunc(c.rights.Choices(p, here), func(o web.Choice) bool { return !strings.HasPrefix(o.Owner, policy.TenantOwner) })
-}
-
-// ownMailboxes redirects to the list of the tenant that the request names, also by a domain or an address,
-// or else to the first list of the visitor.
+// ownMailboxes redirects to the list of the tenant in scope, or else to the visitor's only one.
 func (c *Pages) ownMailboxes(q *web.Call) (any, error) {
-	named := strings.TrimSpace(q.URL.Query().Get("owner"))
-	if named == "" {
+	tenant, chosen := c.rights.TenantInScope(q)
+	if !chosen {
 		for t := range c.rights.TenantsOf(q.Who) {
-			if owner := policy.TenantOwner + t.Name; (t.Name != "" || len(t.Domains) > 0) && c.rights.Over(q.Who, owner) != web.Nobody {
-				return web.Redirect(web.OwnerPath(web.MailboxesPath, owner)), nil
+			if t.Name == "" && len(t.Domains) == 0 || c.rights.Over(q.Who, policy.TenantOwner+t.Name) == web.Nobody {
+				continue
+			}
+			if chosen {
+				return web.AskOwner(web.MailboxesPath), nil
+			}
+			if tenant, chosen = t.Name, true; tenant == "" { // everybody's list is that of the domains without a tenant
+				break
 			}
 		}
-		named = policy.Everybody
 	}
-	owner, err := c.rights.Owner(q.Who, named)
-	tenant, _ := c.setup.TenantOf(owner)
-	return web.Redirect(web.OwnerPath(web.MailboxesPath, policy.TenantOwner+tenant)), err
+	return web.Redirect(web.OwnerPath(web.MailboxesPath, policy.TenantOwner+tenant)), nil
 }
 
 func (c *Pages) showMailboxes(q *web.Call) (any, error) {
@@ -112,7 +102,7 @@ func (c *Pages) pageOfMailboxes(q *web.Call, list mailboxes.List, owner string) 
 	if q.JSON {
 		return page, nil
 	}
-	page.Owners, page.Listed = c.listChoices(q.Who, owner), c.settings.RecipientsOf(owner) == mailboxes.Listed
+	page.Listed = c.settings.RecipientsOf(owner) == mailboxes.Listed
 	if address := query.Get("edit"); address != "" {
 		if one, _ := list.Page(address, "", 1); len(one) == 1 && one[0].Address == address {
 			page.Edited = &one[0]

@@ -21,7 +21,13 @@ var weights = map[string]func(c *Pages, name string, counts *recentCounts) float
 		for _, p := range c.site.ProblemsOf(name) {
 			weight = max(weight, 1+p.Severity.Rank())
 		}
-		return float64(max(weight, min(c.site.CountWaiting(name), 1)))
+		if weight = max(weight, min(c.site.CountWaiting(name), 1)); weight > 0 {
+			return float64(weight)
+		}
+		if mx := c.stateOfMX(c.setup.Tenant(name).Domains); mx == mxwatch.No || mx == mxwatch.Partly {
+			return 0.5
+		}
+		return 0
 	},
 	"domains": func(c *Pages, name string, _ *recentCounts) float64 {
 		return float64(len(c.setup.Tenant(name).Domains))
@@ -44,19 +50,24 @@ var weights = map[string]func(c *Pages, name string, counts *recentCounts) float
 	},
 }
 
-// A selection is the tenants that a search finds: those whose names begin with its text, and the one whose domain or
-// address the text is.
+// A selection is the tenants that a search finds: those that match its text, and the one whose domain or address the
+// text is.
 type selection struct {
 	named  []string // sorted
 	holder string   // "": none, or it is among the named
 }
 
-func (c *Pages) selectTenants(names []string, text string) selection {
-	first, _ := slices.BinarySearch(names, text)
-	names = names[first:]
-	s := selection{named: names[:sort.Search(len(names), func(i int) bool { return !strings.HasPrefix(names[i], text) })]}
-	if domain, err := policy.NormalDomain(policy.DomainOf(text)); err == nil {
-		if name, _ := c.Site.TenantOf(domain); !strings.HasPrefix(name, text) {
+func (c *Pages) selectTenants(query listQuery) (s selection) {
+	if names := c.site.TenantNames(); query.byPrefix || query.text == "" {
+		first, _ := slices.BinarySearch(names, query.text)
+		names = names[first:]
+		s.named = names[:sort.Search(len(names), func(i int) bool { return !strings.HasPrefix(names[i], query.text) })]
+	} else {
+		s.named = c.site.FindTenants(strings.ToLower(query.text), len(names))
+	}
+	if domain, err := policy.NormalDomain(policy.DomainOf(query.text)); err == nil {
+		name, _ := c.Site.TenantOf(domain)
+		if _, has := slices.BinarySearch(s.named, name); !has {
 			s.holder = name
 		}
 	}
@@ -102,6 +113,7 @@ type orders struct {
 type orderKey struct {
 	first   *string
 	size    int
+	text    string
 	holder  string
 	sort    string
 	reverse bool
@@ -115,9 +127,9 @@ type order struct {
 
 // sortTenants returns the names of a selection in the order that a query asks for. They must not be changed.
 func (c *Pages) sortTenants(s selection, query listQuery, counts *recentCounts) []string {
-	key, now := orderKey{size: len(s.named), holder: s.holder, sort: query.sort, reverse: query.reverse}, c.setup.Now()
-	if len(s.named) > 0 {
-		key.first = &s.named[0]
+	key, now := orderKey{size: len(s.named), text: query.text, holder: s.holder, sort: query.sort, reverse: query.reverse}, c.setup.Now()
+	if all := c.site.TenantNames(); len(all) > 0 {
+		key.first = &all[0]
 	}
 	c.orders.mu.Lock()
 	defer c.orders.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"sluice/console/internal/settings"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
+	"sluice/policy"
 )
 
 // Pages serves tenants, domains and mailboxes.
@@ -74,7 +75,18 @@ type view struct {
 
 func (v *view) listPlaces() []web.Place {
 	return []web.Place{
-		{Rank: 80, Path: web.MailboxesPath, Name: "Mailboxes", Least: web.Helpdesk, On: v.Staff() && v.showsMailboxes()},
-		{Rank: 130, Path: web.TenantsPath, Name: "Tenants", Least: web.Operator, On: v.showsTenants()},
+		{Rank: web.Administration + 1, Path: web.MailboxesPath, Name: "Mailboxes", Least: web.Helpdesk, On: v.Staff() && v.showsMailboxes()},
+		{Rank: web.Administration + 2, Path: web.TenantsPath, Name: "Tenants", Least: web.Operator, On: v.showsTenants()},
 	}
+}
+
+// OfList returns the end of a heading, which says whose list of mailboxes it is.
+func (v *view) OfList(owner string) string {
+	if owner != policy.Everybody {
+		return " at " + v.OwnerName(owner)
+	}
+	if named, _ := v.pages.site.CountTenants(); named > 0 {
+		return " at domains without a tenant"
+	}
+	return ""
 }

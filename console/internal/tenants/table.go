@@ -48,6 +48,7 @@ type tableRow struct {
 // A listQuery is what a request asks of the table.
 type listQuery struct {
 	text, sort string
+	byPrefix   bool // text is the start of a name, as programs expect; else any part of a name or a domain
 	reverse    bool
 	next       string // in the order of names the last name of the page before, else the number of rows before
 	limit      int
@@ -60,7 +61,7 @@ func parseListQuery(q *web.Call) (l listQuery, err error) {
 	fields := q.URL.Query()
 	l = listQuery{text: mailquery.TrimQuestion(fields.Get("q")), sort: byTrouble, reverse: fields.Get("reverse") == "true", next: fields.Get("next"), limit: pageRows}
 	if q.JSON {
-		l.sort, l.limit = byName, tenantLimit
+		l.sort, l.limit, l.byPrefix = byName, tenantLimit, true
 	}
 	if text := fields.Get("limit"); text != "" {
 		if l.limit, err = strconv.Atoi(text); err != nil || l.limit < 1 || l.limit > maxTenantLimit {
@@ -96,7 +97,7 @@ func (c *Pages) listTenants(q *web.Call) (any, error) {
 // findTenants returns a page of the table. Only its order and its counts may be some seconds old.
 func (c *Pages) findTenants(query listQuery) *TenantList {
 	counts := c.counts.read(c.site.Counter(), c.setup.Now)
-	found := c.selectTenants(c.site.TenantNames(), query.text)
+	found := c.selectTenants(query)
 	page := &TenantList{
 		Tenants: []tableRow{}, Total: found.size(), CountedSince: counts.since, Incomplete: counts.incomplete, MayAdd: c.site.Provisions(), query: query,
 	}
@@ -138,7 +139,7 @@ func (c *Pages) countMailboxes(tenant string) int {
 	if c.setup.MailboxIndex() == nil {
 		return 0
 	}
-	return c.mailboxesOf(tenant).Count()
+	return c.setup.MailboxesOf(tenant).Count()
 }
 
 func (c *Pages) stateOfMX(domains []string) mxwatch.State {

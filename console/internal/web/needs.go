@@ -50,6 +50,7 @@ func adaptSite(site Site, plain plainSite) backend.Site[Tenant, DNSRecord] {
 	return as[backend.Site[Tenant, DNSRecord]](site, adaptedSite{
 		as[backend.Provider[Tenant, DNSRecord]](site, plain),
 		as[backend.TenantCounter[Tenant]](site, plain),
+		as[backend.TenantFinder](site, plain),
 		as[backend.Provisioned](site, plain),
 		as[backend.Directories](site, plain),
 		as[backend.OwnPolicy](site, plain),
@@ -84,6 +85,7 @@ func as[I any](v any, fallback I) I {
 type adaptedSite struct {
 	backend.Provider[Tenant, DNSRecord]
 	backend.TenantCounter[Tenant]
+	backend.TenantFinder
 	backend.Provisioned
 	backend.Directories
 	backend.OwnPolicy
@@ -154,6 +156,15 @@ func (plainSite) ProblemsOf(string) []problem.Problem { return nil }
 func (plainSite) HasDelivered() bool                  { return true }
 func (plainSite) CountWaiting(string) int             { return 0 }
 func (plainSite) MXState(string) mxwatch.State        { return mxwatch.Unknown }
+
+func (s plainSite) FindTenants(part string, most int) (names []string) {
+	for t := range s.TenantsAfter("") {
+		if len(names) < most && strings.Contains(strings.ToLower(t.Name+"\n"+t.Title+"\n"+strings.Join(t.Domains, "\n")), part) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
 
 func (s plainSite) TenantNames() (all []string) {
 	for t := range s.TenantsAfter("") {

@@ -42,6 +42,17 @@ func (c *Gate) Saved(q *Call, n Note) *Note {
 	return &n
 }
 
+// SavedFor returns the head of a note. For staff it names the owner.
+func (c *Gate) SavedFor(q *Call, owner string) string {
+	switch {
+	case q.Who.Highest() < Helpdesk:
+		return "Saved"
+	case owner == policy.Everybody:
+		return "Saved for everybody"
+	}
+	return "Saved for " + c.setup.NameOwner(owner)
+}
+
 // A Listing has entries for both lists.
 type Listing struct {
 	Allow []string `json:"allow"`
@@ -96,6 +107,9 @@ func NoteOfLists(owner string, add, remove Listing) Note {
 // sender's latest stopped message of the week.
 func (c *Gate) NoteOfTyped(q *Call, owner string, add, remove Listing) *Note {
 	n := NoteOfLists(owner, add, remove)
+	if n.Undo != nil {
+		n.Head = c.SavedFor(q, owner)
+	}
 	if slices.ContainsFunc(add.Allow, func(entry string) bool { return remedy.Warn(entry) == "" }) {
 		n.Text += " Mail that may be forged is still checked, unless the entry names its network."
 	}

@@ -93,23 +93,6 @@ func (c *Rights) Choices(p *Person, here string) (all []Choice) {
 	return all
 }
 
-// OwnPage redirects to the lists or settings of the owner that the request names. If it names none,
-// staff get the first owner other than their own mailbox.
-func (c *Rights) OwnPage(q *Call, page string) (any, error) {
-	if named := strings.TrimSpace(q.URL.Query().Get("owner")); named != "" {
-		owner, err := c.OwnerOrGroup(q.Who, named)
-		return Redirect(OwnerPath(page, owner)), err
-	}
-	all := c.Choices(q.Who, "")
-	if len(all) == 0 {
-		return nil, ErrNotFound
-	}
-	if all[0].Owner == q.Who.Mailbox && len(all) > 1 {
-		all = all[1:]
-	}
-	return Redirect(OwnerPath(page, all[0].Owner)), nil
-}
-
 // TitleOf returns a tenant's name for people.
 func TitleOf(t Tenant) string {
 	switch {

@@ -186,10 +186,11 @@ func (c *Rights) OwnersOf(p *Person) []string {
 	return append(owners, p.Addresses...)
 }
 
-// NarrowOwners is OwnersOf for the tenant that the field tenant names, if any.
-func (c *Rights) NarrowOwners(p *Person, typed string) ([]string, error) {
+// NarrowOwners is OwnersOf for the tenant that the field tenant names, or else for the scope.
+func (c *Rights) NarrowOwners(q *Call, typed string) ([]string, error) {
+	p := q.Who
 	if typed = strings.TrimSpace(typed); typed == "" {
-		return c.OwnersOf(p), nil
+		return c.OwnersIn(p, q.Scope), nil
 	}
 	name := strings.TrimPrefix(typed, policy.TenantOwner)
 	if _, known := c.Setup.Resolver.Tenant(name); !p.SeesAll() && (!known || p.Tenants[name] < Helpdesk) {
@@ -217,8 +218,14 @@ func (c *Rights) ReachOf(p *Person) (owners []string) {
 	return slices.Compact(owners)
 }
 
-// FindOutcome returns the outcome of a message that the visitor may see.
+// FindOutcome returns the outcome of a message that the visitor may see. If it has recipients in the scope, it has
+// only those, so that a button does nothing for others.
 func (c *Rights) FindOutcome(q *Call, id string) (*tracking.Outcome, error) {
+	if q.Scope != "" {
+		if o, _ := c.conf.Mail.Get(q.Context(), id, c.OwnersIn(q.Who, q.Scope)...); o != nil {
+			return o, nil
+		}
+	}
 	switch o, pods := c.conf.Mail.Get(q.Context(), id, c.OwnersOf(q.Who)...); {
 	case o != nil:
 		return o, nil

@@ -27,7 +27,7 @@ type server struct {
 
 // NewHandler returns the handler of all requests to some subjects. A page of one may answer with a template of another.
 func NewHandler(from *Core, subjects ...Subject) http.Handler {
-	c := newServer(from, append([]Subject{failures}, subjects...))
+	c := newServer(from, append([]Subject{ownPages}, subjects...))
 	var endpoints []Endpoint
 	for _, s := range subjects {
 		endpoints = append(endpoints, s.Endpoints...)
@@ -60,6 +60,10 @@ type Call struct {
 	Who    *Person          // nil: not signed in
 	JSON   bool             // from a program
 	Once   provision.Result // what only this answer shows
+	// Scope is the owner that staff have chosen for their pages; "": all that the visitor sees. See scope.go.
+	Scope string
+	// isSiteWide is true on the operators' own pages, where only the menu keeps the Scope.
+	isSiteWide bool
 	// refused is true once the trail has a line about a change that the visitor may not make.
 	refused bool
 	// TakeTurn waits until the request may be a large one, unless it has done so before. See awaitTurn.
@@ -131,8 +135,10 @@ func (c *server) answer(e *Endpoint, w http.ResponseWriter, r *http.Request, asJ
 		c.writePage(q, page, c.log.FailureOf(err).Status, result)
 	case err != nil:
 		c.fail(w, q, c.log.FailureOf(err))
-	case redirects:
+	case redirects && q.isSiteWide:
 		to.write(w, r)
+	case redirects:
+		Redirect(q.withScope(string(to))).write(w, r)
 	case downloads:
 		file.write(c, q)
 	case asJSON:
@@ -150,6 +156,9 @@ func (c *server) result(e *Endpoint, q *Call) (any, error) {
 		return nil, ErrNotFound
 	}
 	if err := c.checkComplete(e); err != nil {
+		return nil, err
+	}
+	if err := c.rights.readScope(e, q); err != nil {
 		return nil, err
 	}
 	if err := checkSize(q.Request); err != nil {
@@ -206,7 +215,7 @@ func (c *server) writePage(q *Call, name string, status int, data any) {
 	}
 	q.Writer.Header().Set("Content-Type", "text/html; charset=utf-8")
 	q.Writer.WriteHeader(status)
-	_, _ = out.WriteTo(q.Writer) // fails if the client has gone
+	_, _ = q.Writer.Write(q.keepScope(out.Bytes())) // fails if the client has gone
 }
 
 // checkComplete returns ErrIncomplete for a page that shows people's changes, if they may be

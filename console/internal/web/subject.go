@@ -35,8 +35,9 @@ type Endpoint struct {
 
 // A Place is a page that the navigation can have.
 type Place struct {
-	Rank       int // the lowest comes first
+	Rank       int // the lowest comes first: see Messages
 	Path, Name string
+	Also       []string // other pages that belong to it
 	Least      Role
 	On         bool // there is something to show to this reader
 }
@@ -54,8 +55,8 @@ type (
 //go:embed pages
 var pageFiles embed.FS
 
-// failures has the page for a request that has gone wrong.
-var failures = Subject{Templates: NewTemplates(pageFiles), Translated: []string{"failure"}}
+// ownPages has the templates of this package.
+var ownPages = Subject{Templates: NewTemplates(pageFiles), Translated: []string{"failure", "chooser"}}
 
 // Templates are the pages of a subject by language and name, each within the frame. A language is parsed when it is first
 // needed, and once for all servers.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/tenant/group"
 	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -64,29 +65,6 @@ func NameAuthor(name string) string {
 
 // Staff reports whether the reader looks after others' mail. Only staff see rules and codes.
 func (v *View) Staff() bool { return v.Call.Who.Highest() >= Helpdesk }
-
-// A NavItem is a page in the navigation.
-type NavItem struct {
-	Path, Name string
-	Here       bool
-}
-
-// Places returns the pages that the reader can open.
-func (v *View) Places() (all []NavItem) {
-	var places []Place
-	for _, s := range v.server.subjects {
-		if s.Places != nil {
-			places = append(places, s.Places(v)...)
-		}
-	}
-	slices.SortStableFunc(places, func(a, b Place) int { return cmp.Compare(a.Rank, b.Rank) })
-	for _, p := range places {
-		if v.Call.Who.Highest() >= p.Least && p.On {
-			all = append(all, NavItem{p.Path, p.Name, v.Call.URL.Path == p.Path || strings.HasPrefix(v.Call.URL.Path, p.Path+"/")})
-		}
-	}
-	return all
-}
 
 func (v *View) Static(name string) string { return Static(name) }
 
@@ -259,6 +237,9 @@ func (c *Setup) NameOwner(owner string) string {
 	}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		return TitleOf(c.Tenant(name))
+	}
+	if tenant, name, is := group.ParseOwner(owner); is {
+		return strings.TrimPrefix(tenant+"/"+name, "/")
 	}
 	return owner
 }

@@ -26,6 +26,7 @@ import (
 type Site[Tenant, DNSRecord any] interface {
 	Provider[Tenant, DNSRecord]
 	TenantCounter[Tenant]
+	TenantFinder
 	Provisioned
 	Directories
 	OwnPolicy
@@ -81,6 +82,13 @@ type TenantCounter[Tenant any] interface {
 	EachTenant(yield func(Tenant) bool)
 	// CountTenants returns the number of tenants with a name, and how many of them are implied.
 	CountTenants() (all, implied int)
+}
+
+// A TenantFinder searches the tenants.
+type TenantFinder interface {
+	// FindTenants returns at most so many tenants whose names or domains contain a text in small letters, sorted.
+	// The result must not be changed.
+	FindTenants(part string, most int) []string
 }
 
 // Provisioned gives tenants at run time what otherwise only the configuration file gives.

@@ -168,6 +168,8 @@ func measureTenants(b *testing.B, src config.Source, n int) {
 	})
 	measure("admin-page-ms", ms, 20, func(int) { open(admin, "/settings") })
 	measure("operator-page-ms", ms, 20, func(int) { open(operator, "/settings") })
+	measure("first-chooser-ms", ms, 1, func(int) { open(operator, "/choose?q=77") })
+	measure("chooser-ms", ms, 400, func(i int) { open(operator, "/choose?typing&q="+[]string{"", "7", "t777.", "none"}[i%4]) })
 	measure("changes-page-ms", ms, 5, func(int) { open(operator, "/changes") })
 	measure("admin-changes-ms", ms, 5, func(int) { open(admin, "/changes") })
 	measure("first-status-ms", ms, 1, func(int) { open(operator, "/status") })

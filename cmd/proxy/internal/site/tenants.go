@@ -26,6 +26,7 @@ type siteIndex struct {
 	making     sync.Mutex // so that many requests at once make only one
 	refreshing sync.Mutex // the same for Site.Refresh
 	servers    atomic.Pointer[serverCheck]
+	search     tenantSearch
 }
 
 // A serverCheck is the result of serversNotInFile for a policy, which it does not keep in memory.

@@ -18,14 +18,14 @@ if (press && isOpened) {
   addEventListener("pageshow", go, { once: true });
 }
 
-// On a phone the menu scrolls sideways. It stays where it was on the page before.
-const menu = document.querySelector(".top nav");
-if (menu && menu.scrollWidth > menu.clientWidth) {
-  try {
-    menu.scrollLeft = Number(sessionStorage.getItem("menu"));
-    addEventListener("pagehide", () => sessionStorage.setItem("menu", menu.scrollLeft));
-  } catch {} // the browser allows no storage
-}
+// The chooser lists what is typed so far (see chooser.html).
+const chooser = document.querySelector("form[data-suggests]");
+chooser?.addEventListener("input", async () => {
+  const makeURL = () => `${location.pathname}?typing&${new URLSearchParams(new FormData(chooser))}`, url = makeURL();
+  const text = await fetch(url).then((answer) => answer.text(), () => "");
+  const found = new DOMParser().parseFromString(text, "text/html").getElementById("choices");
+  if (found && url === makeURL()) document.getElementById("choices").replaceChildren(...found.childNodes);
+});
 
 // Buttons that copy a text. Browsers allow that only over TLS.
 for (const button of document.querySelectorAll("[data-copy]")) {
