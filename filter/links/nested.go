@@ -1,7 +1,6 @@
 package links
 
 import (
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -223,8 +222,8 @@ func domainTarget(rest string) string {
 }
 
 // shapeTarget returns the target of a known redirector, or "".
-func shapeTarget(host, rest string) string {
-	switch form := gateway.FormAt(host); {
+func shapeTarget(h *knownHost, rest string) string {
+	switch form := h.form; {
 	case form == gateway.Dashed && strings.HasPrefix(rest, "/v2/"):
 		return proofpoint(rest)
 	case form == gateway.Hinted:
@@ -236,7 +235,7 @@ func shapeTarget(host, rest string) string {
 		if len(rest) < 2 || rest[1] != k.path[1] {
 			continue
 		}
-		if above, ok := strings.CutSuffix(host, k.host); ok && (above == "" || above[len(above)-1] == '.') && strings.HasPrefix(rest, k.path) {
+		if h.isAt(k.host) && strings.HasPrefix(rest, k.path) {
 			return k.target(rest)
 		}
 	}
@@ -244,20 +243,29 @@ func shapeTarget(host, rest string) string {
 }
 
 // namesTarget reports whether a link has another address inside it.
-func namesTarget(host, rest string) (found bool) {
+func namesTarget(h *knownHost, rest string) (found bool) {
 	inner(rest, func(string) bool { found = true; return false })
-	return found || shapeTarget(host, rest) != ""
+	return found || shapeTarget(h, rest) != ""
 }
 
-// redirectors matches the links, besides those of gateways, that are known to lead to the address inside them.
+// redirectors are the links, besides those of gateways, that are known to lead to the address inside them.
 // QUIRK: Amazon SES counts clicks under any name that its customer chooses.
-var redirectors = regexp.MustCompile(`^([^/]+/C?L0/http|([^/]+\.)?(google\.com/url\?|facebook\.com/l\.php\?|lmhostediq\.com/))`)
+var redirectors = []struct{ host, path string }{
+	{"", "/L0/http"}, {"", "/CL0/http"}, {"google.com", "/url?"}, {"facebook.com", "/l.php?"}, {"lmhostediq.com", "/"},
+}
 
 // redirects reports whether a link leads to the one address inside it. Anybody can add a parameter that a site ignores.
-func redirects(host, rest string) bool {
+func redirects(h *knownHost, rest string) bool {
+	isKnown := h.form != 0
+	for _, r := range redirectors {
+		isKnown = isKnown || strings.HasPrefix(rest, r.path) && (r.host == "" || h.isAt(r.host))
+	}
+	if !isKnown {
+		return false
+	}
 	n := 0
 	inner(rest, func(string) bool { n++; return n < 2 })
-	return n == 1 && (gateway.FormAt(host) != 0 || redirectors.MatchString(host+rest))
+	return n == 1
 }
 
 // hostLen returns the length of the host at the start of s.
@@ -286,20 +294,20 @@ func (s *scanner) look(at place, h *knownHost, rest, fragment string, depth int)
 		name = strings.ReplaceAll(strings.ReplaceAll(strings.ReplaceAll(name, "--", "\x00"), "-", "."), "\x00", "-")
 		s.layer(at, "https://"+name+rest, domain, depth)
 	}
-	if target := shapeTarget(host, rest); target != "" {
+	if target := shapeTarget(h, rest); target != "" {
 		s.layer(at, target, domain, depth)
 	}
-	s.unwrap(at, host, rest, domain, depth)
+	s.unwrap(at, h, rest, depth)
 	if fragment != "" {
-		s.unwrap(at, host, fragment, domain, depth)
+		s.unwrap(at, h, fragment, depth)
 	}
 }
 
-// unwrap handles the addresses in rest, which is a part of a link to domain.
-func (s *scanner) unwrap(at place, host, rest, domain string, depth int) {
+// unwrap handles the addresses in rest, which is a part of a link to h.
+func (s *scanner) unwrap(at place, h *knownHost, rest string, depth int) {
 	inner(rest, func(url string) bool {
-		at.decoy = at.decoy || !redirects(host, rest)
-		s.layer(at, url, domain, depth)
+		at.decoy = at.decoy || !redirects(h, rest)
+		s.layer(at, url, h.domain, depth)
 		return !s.full
 	})
 }
@@ -359,10 +367,12 @@ func (s *scanner) leadsTo(domain, href string) (found bool) {
 			_, rest, _ := strings.Cut(url, "/")
 			rest = strings.TrimPrefix(rest, "/")
 			n := hostLen(rest)
-			if target := shapeTarget(strings.ToLower(rest[:n]), rest[n:]); target != "" && !leads(target) {
+			h := &knownHost{name: strings.ToLower(rest[:n])}
+			h.form = gateway.FormAt(h.name)
+			if target := shapeTarget(h, rest[n:]); target != "" && !leads(target) {
 				break
 			}
-			if host := strings.ToLower(rest[:n]); domain != s.traits.from || redirects(host, rest[n:]) {
+			if domain != s.traits.from || redirects(h, rest[n:]) {
 				inner(rest, leads)
 			}
 			if found {

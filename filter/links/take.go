@@ -7,6 +7,7 @@ import (
 	"sluice/filter"
 	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
+	"sluice/internal/mail/gateway"
 )
 
 // A knownHost is a host of the message's links, with what was looked up about it.
@@ -14,6 +15,13 @@ type knownHost struct {
 	name, domain string
 	kind         sites.Kind
 	hasKind      bool
+	form         gateway.Form
+}
+
+// isAt reports whether h is a domain, or below it.
+func (h *knownHost) isAt(domain string) bool {
+	above, ok := strings.CutSuffix(h.name, domain)
+	return ok && (above == "" || above[len(above)-1] == '.')
 }
 
 // take makes an address that was found canonical, notes its tricks, and publishes it if it is
@@ -95,7 +103,7 @@ func (s *scanner) resolve(at place, raw []byte) bool {
 	if !c.absolute(raw, n) {
 		// ms-word:ofe|u|https://…, view-source:https://…
 		if _, lenient := special(name); !lenient {
-			s.unwrap(at, "", string(raw[n+1:]), "", 1)
+			s.unwrap(at, &knownHost{}, string(raw[n+1:]), 1)
 		}
 		return false
 	}
@@ -180,7 +188,7 @@ func (s *scanner) findHost() *knownHost {
 	h := s.hosts[string(host)]
 	if h == nil {
 		name := string(host)
-		h = &knownHost{name: name, domain: registered(name)}
+		h = &knownHost{name: name, domain: registered(name), form: gateway.FormAt(name)}
 		if len(s.hosts) < mostLinks { // hosts that are only shown or compared count as no links
 			s.hosts[name] = h
 		}

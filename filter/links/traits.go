@@ -166,8 +166,8 @@ func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
 	if depth == 1 && !at.decoy {
 		s.traits.clickable++
 	}
-	if form := gateway.FormAt(h.name); form != 0 && h.domain != s.traits.from && namesTarget(h.name, rest) {
-		if form == gateway.Hinted {
+	if h.form != 0 && h.domain != s.traits.from && namesTarget(h, rest) {
+		if h.form == gateway.Hinted {
 			s.traits.sum.AddTarget(h.name, h.domain, true, at.decoy)
 		}
 		return // the target is judged in its place
