@@ -5,7 +5,7 @@ SHELL    := bash
 FUZZTIME ?= 60s
 PREFIX   ?= /usr/local
 
-.PHONY: build install uninstall packages quick test race race-compile peers integration vet lint api bench fuzz ledger pods upgrade costs thunderbird pictures
+.PHONY: build install uninstall packages quick test slow race race-compile peers integration vet lint api bench fuzz ledger pods upgrade costs thunderbird pictures
 
 build: ## the one binary, static
 	export CGO_ENABLED=0; version=$$(GOOS= GOARCH= go run -trimpath ./internal/version/describe) && \
@@ -28,7 +28,7 @@ packages: ## a whole release in dist; ARCH=amd64 or arm64: only for that one; TA
 
 # Compiling takes half of the checks' time. They set nothing that changes compiled code, and so share the packages of
 # "go run" and "go test". The compiler is faster if it collects garbage less often.
-CHECKS := quick test race race-compile peers integration vet lint api fuzz
+CHECKS := quick test slow race race-compile peers integration vet lint api fuzz
 $(CHECKS): export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) '-toolexec=env GOGC=500 GOMEMLIMIT=1200MiB'
 
 # The tests of the packages build the release, so their layer has the settings of "make build".
@@ -38,10 +38,13 @@ peers integration: export GOFLAGS += -trimpath
 quick: vet ## format, vet, and the tests that start no program and take no seconds: before each commit
 	go test -short -vet=off ./...
 
-test: ## all tests that need only Go: before a merge
+test: ## the tests that need only Go, but for the slow ones: before a merge
 	@.ci/test
 
-race: ## the same with the race detector, in the packages that start goroutines; needs a C compiler
+slow: ## long runs of seeds and cases, and tests that compile programs
+	@.ci/test slow
+
+race: ## test and slow with the race detector, in the packages that start goroutines; needs a C compiler
 	@.ci/test race
 
 race-compile: ## only compile for "make race"

@@ -90,6 +90,7 @@ func TestReportFailsOnHiddenSkips(t *testing.T) {
 		fails                  bool
 	}{
 		"pass":          {`{"Action":"pass","Package":"p","Test":"TestZ"}` + ok, "ok  \tp\t0.1s\n", "pass\n", false},
+		"time":          {`{"Action":"pass","Package":"p","Test":"TestZ","Elapsed":1.5}` + ok, "ok  \tp\t0.1s\n", "took 1.5 p TestZ\npass\n", false},
 		"allowed skip":  {strings.Replace(skip, "REASON", "race: slow", 1) + ok, "ok  \tp\t0.1s\n", "skip race: slow\n", false},
 		"another":       {strings.Replace(skip, "REASON", "corpora: not set", 1) + ok, "ok  \tp\t0.1s\n", "skip corpora: not set\n", false},
 		"hidden skip":   {skip + ok, "--- FAIL: TestX skipped itself: REASON\nFAIL\tp\nFAIL\n", "fail\n", true},

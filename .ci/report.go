@@ -24,6 +24,7 @@ type event struct {
 	ImportPath string // in events of the build
 	Test       string
 	Output     string
+	Elapsed    float64 // in seconds
 }
 
 // A line is one piece of output, and the test that printed it, if any.
@@ -39,7 +40,7 @@ type result struct {
 // A report converts events to text.
 type report struct {
 	out      io.Writer
-	outcomes io.Writer // gets a line for each test: "pass", "fail", or "skip" and the reason
+	outcomes io.Writer // gets a line for each test: "pass", "fail", or "skip" and the reason; and one with "took"
 	allowed  []string  // prefixes of allowed reasons
 	open     map[string]*result
 	failed   bool
@@ -109,6 +110,9 @@ func (r *report) add(e event) {
 			return
 		}
 		res.outcome[e.Test] = e.Action
+		if e.Elapsed > 0 && !strings.Contains(e.Test, "/") {
+			fmt.Fprintln(r.outcomes, "took", e.Elapsed, e.Package, e.Test)
+		}
 		if e.Action == "skip" {
 			res.skipped = append(res.skipped, e.Test)
 		}

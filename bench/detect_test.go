@@ -131,7 +131,7 @@ func TestDetectRefusesBadInput(t *testing.T) {
 }
 
 func TestDetect(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	const offer = "Our workshop has painted garden gnomes for thirty years, and this week the whole stock must leave the shelves. " +
 		"Choose any dozen from the spring catalogue and a driver will bring them to your gate before Sunday, with a tin of varnish, " +
 		"two spare hats and a printed guide to their care in frost. Answer today, because the neighbours have already asked."

@@ -14,7 +14,7 @@ import (
 
 // TestDetectLearns: only the later half is replayed, and meets a model of the earlier one.
 func TestDetectLearns(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	dir := t.TempDir()
 	for label, text := range map[string]string{labelGood: "Here are the minutes of our meeting.", labelSpam: "Unlock your voucher for gadgets, hurry!"} {
 		folder := filepath.Join(dir, label, "site")

@@ -78,7 +78,7 @@ func findMarked(mark string) (found []string) {
 var peerOfCommand = map[string]string{"antivirus": "clamd", "tls": "haproxy"}
 
 func TestCommandsEndOnSignal(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	interruptCommands(t, func(name string) bool { return peerOfCommand[name] == "" })
 }
 

@@ -9,7 +9,7 @@ import (
 
 // TestKillsWithStores is a short form of "pods --checks folder".
 func TestKillsWithStores(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	checkKills(t, "folder")
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 func TestDetectUsesNoModelThatKnowsTheMail(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "one goroutine")
 	dir := t.TempDir()
 	shipped, other := filepath.Join(dir, "shipped"), filepath.Join(dir, "other")

@@ -130,7 +130,7 @@ func answers(s *policy.Snapshot) map[string]string {
 // A Snapshot that was changed tenant by tenant answers like one that is made from nothing, and earlier
 // ones do not change. Some changes bypass Put's checks, as those of two pods at one moment do.
 func TestRenewEqualsPolicy(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	shared, steps := 0, 0
 	for seed := range uint64(24) {
 		chance, settings := rand.New(rand.NewPCG(seed, 1)), providerFile(seed%4 == 0)

@@ -104,7 +104,7 @@ func messageHeap(size int) uint64 { return 160<<20 + 2*uint64(size) }
 // TestHostileResources scans messages that are made to exhaust the scanner, one
 // after the other: a limit is reported, and memory stays bounded.
 func TestHostileResources(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "one goroutine, and minutes of packing")
 	smtptest.CheckLeaks(t)
 	collectOften(t)
@@ -138,7 +138,7 @@ const flipsPerCase = 20
 
 // TestHostileDamaged cuts and changes every case at random: no module may fail.
 func TestHostileDamaged(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "one message after the other, as in TestHostileLive")
 	smtptest.CheckLeaks(t)
 	s := newHostileScanner(t, nil)

@@ -11,7 +11,7 @@ import (
 // TestOrdinaryScan has the program judge good mail that resembles hostile mail:
 // all of it is delivered as it is.
 func TestOrdinaryScan(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "one message after the other, as in TestHostileLive")
 	smtptest.CheckLeaks(t)
 	s := newHostileScanner(t, fakeEngines(t))

@@ -538,7 +538,7 @@ func FuzzAnswer(f *testing.F) {
 
 // The example runs as WebAssembly, with Go's runtime for wasip1.
 func TestGoGuest(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "compiling 3 MB of WebAssembly takes ten times as long")
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "cards.wasm")

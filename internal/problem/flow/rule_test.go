@@ -11,6 +11,7 @@ import (
 
 	"sluice/internal/problem"
 	"sluice/internal/problem/notice"
+	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
 	"sluice/stream/wire"
 )
@@ -147,6 +148,7 @@ func (s *simulation) sendOrdinary() {
 
 // The test knows only what senders got: a healthy week, and then ten messages that fail in two minutes.
 func TestNoticesFollowWhatSendersGot(t *testing.T) {
+	smtptest.Slow(t)
 	const unreachable = "451 4.4.1 Not reachable"
 	replies := []string{unknown, unreachable, diskFull, denied, overQuota, "554 5.7.1 Recipient address rejected: Access denied", "550 Spam", "450 4.7.1 Greylisted", "451 Nein", "550 5.4.1 x", "421 4.3.2 Closing"}
 	for seed := range *sites {

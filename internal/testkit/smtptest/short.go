@@ -1,12 +1,27 @@
 package smtptest
 
-import "testing"
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
 
 // Long leaves a test that takes seconds out of "go test -short".
 func Long(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("short: takes seconds")
+	}
+}
+
+// Slow is Long for a test that runs many seeds or cases, or compiles a program: "make test" leaves it to "make slow".
+// It must be the first statement of a test, where .ci/test looks for it.
+func Slow(t *testing.T) {
+	t.Helper()
+	Long(t)
+	if slices.Contains(strings.Split(os.Getenv("SLUICE_SLOW_TESTS"), "|"), t.Name()) {
+		t.Skip(`slow: "make slow" runs it`)
 	}
 }
 

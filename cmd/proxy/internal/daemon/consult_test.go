@@ -318,7 +318,7 @@ func randomAnswers(seed uint64) llmtest.Script {
 
 // The same mail goes to a site with a model and to one without. Whatever the server does, the model adds tags and nothing else.
 func TestTheModelOnlyAddsTags(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	seen := map[string]bool{}
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -71,7 +71,7 @@ func randomSettings(r *rand.Rand) string {
 // The same mail goes to an installation in shadow mode, and to one with protection, where its senders retry. The
 // forecasts, their counts and "Try it" of the first say what the second has done.
 func TestShadowModeForecastsTheFinalVerdict(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	seen := map[string]bool{}
 	for seed := range uint64(8) {
 		r := rand.New(rand.NewPCG(seed, 1))

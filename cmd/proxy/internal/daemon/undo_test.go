@@ -141,7 +141,7 @@ func (p *podPair) listReports() (ids []string) {
 // Reports and undos at random on two running pods, with good mail before and between them. A twin site gets the same
 // good mail, and at the end the reports that have lasted.
 func TestUndoneReportsOnTwoPods(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "it takes turns between its pods")
 	site, twin := startPodPair(t), startPodPair(t)
 	people := []string{annAtSchool, bobAtSchool, evaAtFirm}

@@ -40,6 +40,7 @@ const stepsOfALife = 20
 //
 // The long form is: go test ./cmd/proxy/internal/site -run LifeOfASite -lives 10000
 func TestLifeOfASite(t *testing.T) {
+	smtptest.Slow(t)
 	smtptest.NeedVirtualTime(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // or half of the time is the collector's
 	done := map[string]int{}
