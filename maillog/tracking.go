@@ -3,10 +3,12 @@ package maillog
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
 	"unsafe"
 
 	"sluice/internal/filter/llm"
+	"sluice/internal/mail/fieldtext"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -86,7 +88,12 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		Code: rec.Code, Enhanced: rec.Enhanced, Server: rec.Upstream, Reply: rec.Reply,
 		Hold: rec.Hold, HeaderFrom: rec.HeaderFrom, Subject: rec.Subject, Auth: tracking.Auth(rec.Auth),
 		List: s.author(rec.Author.List), Unvouched: rec.Author.Unvouched,
-		Duplicate: rec.Duplicate, ReleaseOf: rec.ReleaseOf, Given: s.address(rec.Given),
+		Duplicate: rec.Duplicate, ReleaseOf: rec.ReleaseOf, Given: s.address(rec.Given), MessageID: fieldtext.TrimMessageID(rec.MessageID),
+	}
+	if rec.Hold == "" {
+		if s.outcome.HeaderFrom, _ = fieldtext.SplitFrom(rec.HeaderFrom); hashed && strings.Contains(s.outcome.HeaderFrom, "@") {
+			s.outcome.HeaderFrom = "" // many programs repeat the address as the name
+		}
 	}
 	addForecast(&s.outcome, rec)
 	if rec.Route == policy.OutgoingRoute { // a recipient's tenant does not learn the name of another's client

@@ -55,6 +55,7 @@ func TestTrackedOutcome(t *testing.T) {
 	rec.Route, rec.Relay, rec.Signed = policy.OutgoingRoute, "office", true
 	rec.Excused = []policy.Finding{{Rule: "text.stock"}}
 	rec.Forwarded, rec.Origin = true, "4F4HGT0NQ0Y68.1"
+	rec.MessageID = " <1@sender.test>"
 	rec.Duplicate, rec.ReleaseOf, rec.Given = true, "4F4HGT0NQ0Y67.1", rec.From
 	rec.Recipients[0].Reply, rec.Recipients[0].TLS = "250 2.1.5 <canary.to@y.test> ok", "dane"
 	rec.Forecast = policy.Forecast{Action: policy.Defer, Rule: "a.x", Delay: "greylist.new"}
@@ -65,7 +66,7 @@ func TestTrackedOutcome(t *testing.T) {
 	}
 	// Every field of the outcome is filled in, except those that the ring and a search set.
 	for i, v := 0, reflect.ValueOf(s.outcome); i < v.NumField(); i++ {
-		if name := v.Type().Field(i).Name; v.Field(i).IsZero() != (name == "Pod" || name == "Content" || name == "Repeated" || name == "Steps") {
+		if name := v.Type().Field(i).Name; v.Field(i).IsZero() != (name == "Pod" || name == "idHash" || name == "Content" || name == "Repeated" || name == "Steps") {
 			t.Errorf("%s is %v", name, v.Field(i))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"sluice/internal/mail/dedup"
+	"sluice/internal/mail/fieldtext"
 	"sluice/stream/mime"
 )
 
@@ -20,9 +21,10 @@ const (
 
 // headerFacts is what a session itself needs to know of a header block. Modules read the rest.
 type headerFacts struct {
-	received     int  // Received fields
-	own          int  // those of this installation
-	hasMessageID bool // without one, no reply to the message is remembered
+	received     int    // Received fields
+	own          int    // those of this installation
+	hasMessageID bool   // without one, no reply to the message is remembered
+	messageID    string // the value of the first such field
 	hasDate      bool
 	signed       bool         // it has a DKIM-Signature field
 	identity     dedup.Header // for recognising the message at its next attempt
@@ -85,7 +87,9 @@ func readHeader(p []byte, hostname string) headerFacts {
 				h.own++
 			}
 		case bytes.EqualFold(name, []byte("Message-ID")):
-			h.hasMessageID = true
+			if !h.hasMessageID {
+				h.hasMessageID, h.messageID = true, string(value[:min(len(value), fieldtext.MaxMessageID)])
+			}
 		case bytes.EqualFold(name, []byte("Date")):
 			h.hasDate = true
 		case bytes.EqualFold(name, []byte("DKIM-Signature")):

@@ -52,7 +52,7 @@ func (tx *transaction) readLabel() {
 	}
 	block := m.headerBlock()
 	first := func(name string) string { return firstValue(block, name) }
-	m.label = label{from: wire.OneLine(first("From"), maxLabel), subject: m.readSubject(block)}
+	m.label = label{from: wire.OneLine(first("From"), maxLabel), subject: m.readShown(block, "Subject")}
 	subject := wire.OneLine(first("Subject"), maxLabel) // whatever the charset, so that pods of all versions agree
 	// Devices may send no Message-ID. Then From and Subject take its place.
 	id := cmp.Or(first("Message-ID"), m.label.from+"\n"+subject)

@@ -46,7 +46,7 @@ func (tx *transaction) judgeHeader() bool {
 	block := m.headerBlock()
 	m.facts = readHeader(block, tx.setup.Hostname)
 	if tx.setup.KeepSubjects {
-		m.subject = m.readSubject(block)
+		m.from, m.subject = m.readShown(block, "From"), m.readShown(block, "Subject")
 	}
 	if !tx.session.isIncoming() { // fields in our name are ours, or none of our business
 		m.facts.forgedAuthres, m.facts.released = nil, nil

@@ -52,6 +52,7 @@ type message struct {
 	block      []byte         // the header block, kept only for user rules
 	label      label          // set only if the message may be held or quarantined
 	subject    string         // set only with Setup.KeepSubjects
+	from       string         // likewise
 	hash       *blake3.Hasher // of the header, then of the body
 	split      headerEnd      // where in the content the header ends
 	head       contentHash    // of the header, once the body has begun

@@ -68,10 +68,11 @@ type Record struct {
 	// or was delivered because a person had released it.
 	// Hold is the key by which it can be released (policy.HoldKey). The others are fields as a
 	// mail program shows them: foreign text of at most 200 characters, for people, never for a log.
-	// With Setup.KeepSubjects all messages have Subject.
+	// With Setup.KeepSubjects all messages have HeaderFrom and Subject.
 	Hold       string
 	HeaderFrom string
 	Subject    string
+	MessageID  string // the value of that field, of any message whose header was read; never for a log
 
 	// Sum is equal for all attempts of a message, or zero if its end was not judged. It is a hash of the
 	// content without a key: never for a log or a store.
@@ -147,6 +148,7 @@ func (tx *transaction) makeRecord() *Record {
 		Session: s.info.ID, ID: tx.id, Config: tx.setup.ID, Time: now,
 		Peer: s.info.Peer, Helo: s.helo, TLS: s.info.TLS,
 		From: tx.mail.From, Author: tx.message.authorship.author, Size: tx.message.size, Subject: tx.message.subject,
+		HeaderFrom: tx.message.from, MessageID: tx.message.facts.messageID,
 		Verdict: e.verdict, Stage: e.stage, Rule: e.rule, Tagged: e.tagged,
 		Code: e.reply.Code, Enhanced: e.reply.Enhanced,
 		Reply:     bounce.FormatReply(e.server),

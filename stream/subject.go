@@ -16,11 +16,11 @@ const charsetReach = 4 << 10
 
 var charsetParameter = regexp.MustCompile(`(?im)^content-type:(?:.|\n[ \t])*?\bcharset\s*=\s*["']?([\w.:-]+)`)
 
-// readSubject returns the subject as people are shown it. block is the headerBlock.
+// readShown returns a field as people are shown it. block is the headerBlock.
 //
 // QUIRK: old programs write it unencoded, in the charset of the text.
-func (m *message) readSubject(block []byte) string {
-	values := rawValues(block, "Subject")
+func (m *message) readShown(block []byte, name string) string {
+	values := rawValues(block, name)
 	if len(values) == 0 {
 		return ""
 	}

@@ -18,7 +18,7 @@ func TestRawSubjectIsReadInTheCharsetOfTheText(t *testing.T) {
 		header, _, _ := strings.Cut(text, "\r\n\r\n")
 		m := new(message)
 		m.window.hold([]byte(text))
-		if got := m.readSubject([]byte(header)); got != want {
+		if got := m.readShown([]byte(header), "Subject"); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}
 	}

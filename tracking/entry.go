@@ -126,12 +126,18 @@ func (p *encoder) write(o *Outcome) {
 	if o.List != "" {
 		n++
 	}
+	if o.idHash != (messageIDHash{}) {
+		n++
+	}
 	p.number(uint64(n))
 	for i := range findings {
 		p.finding(&findings[i])
 	}
 	p.notes(findings, false)
 	p.notes(o.Excused, true)
+	if o.idHash != (messageIDHash{}) {
+		p.finding(&Finding{Module: messageIDModule, Rule: messageIDRule, Detail: textOf(o.idHash[:])})
+	}
 	if o.List != "" {
 		p.list(o, held)
 	}
@@ -289,12 +295,13 @@ func (r *decoder) body() bool {
 	o.takeWithheld()
 	o.takeAttempt()
 	o.takeList()
+	o.takeMessageID()
 	o.takeNotes()
-	o.Hold, o.HeaderFrom = "", ""
+	o.Hold = ""
 	if r.flags&entryHeld != 0 {
 		o.Hold, o.HeaderFrom, o.Subject = r.text(), r.text(), r.text()
 	}
-	o.Subject = strings.TrimLeft(o.Subject, erased)
+	o.Subject, o.HeaderFrom = strings.TrimLeft(o.Subject, erased), strings.TrimLeft(o.HeaderFrom, erased)
 	return !r.bad && len(r.rest) == 0
 }
 

@@ -78,9 +78,14 @@ func (e *eraser) erase(s *segment) (changed bool) {
 			e.noteCopies(d)
 		}
 		switch {
-		case !hers || d.Subject == "":
+		case !hers || d.Subject == "" && !needsSubject(&d.Outcome):
 		case !kept:
-			clear(from(d.Subject)[:len(d.Subject)])
+			if d.Subject != "" {
+				clear(from(d.Subject)[:len(d.Subject)])
+			}
+			if d.HeaderFrom != "" && d.Hold == "" { // that of held mail may be its only address
+				clear(from(d.HeaderFrom)[:len(d.HeaderFrom)])
+			}
 		default:
 			for _, to := range d.To {
 				if !to.Erased && markErased(to.Code) != to.Code && e.isHers(&d.Outcome, to.Address, cmp.Or(to.Tenant, d.Tenant)) {

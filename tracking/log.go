@@ -183,7 +183,7 @@ func (l *Log) ask(ctx context.Context, kind byte, question any, own func(context
 // outcomes while new mail arrives. The error is ErrNext or that of ctx.
 func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	q.Tenures = l.findTenures(q.Owners...)
-	if q.Subject != "" && len(q.Words)+len(q.Addresses) == 0 {
+	if q.Subject+q.MessageID != "" && len(q.Words)+len(q.Addresses) == 0 {
 		q.Words = []string{noWord}
 	}
 	m, err := newSearch(&q, &l.ring.config)
@@ -238,6 +238,9 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 		result.Mail = slices.DeleteFunc(result.Mail, func(o Outcome) bool { return !m.hasEnvelope(o.Steps) })
 	}
 	for i := range result.Mail {
+		if slices.Contains(m.idHashes, result.Mail[i].idHash) {
+			result.Mail[i].MessageID = q.MessageID
+		}
 		if at, ok := repeated[result.Mail[i].ID]; ok {
 			result.Mail[i].Repeated = time.UnixMilli(at)
 		}

@@ -22,6 +22,7 @@ type matcher struct {
 	owners       []ownerFilter
 	keys         []tenantKey // of the groups to read in the stores; nil: all
 	ids          []id
+	idHashes     []messageIDHash // of Query.MessageID, with each key
 	to, from     []addressFilter // all must match
 	any          []addressFilter
 	words        []string           // by casefold.String
@@ -127,6 +128,11 @@ func newSearch(q *Query, c *Config) (*matcher, error) {
 	if err != nil {
 		return nil, err
 	}
+	if q.MessageID != "" {
+		for _, key := range append([][]byte{c.Key}, c.MoreKeys...) {
+			m.idHashes = append(m.idHashes, hashMessageID(key, q.MessageID))
+		}
+	}
 	if q.Attempts {
 		m.stepper, m.envelopes = &stepper{hashes: c.writers()}, map[uint64]bool{}
 		for _, e := range q.Envelopes {
@@ -204,7 +210,7 @@ func (o *Outcome) trim() {
 	o.Hold, o.HeaderFrom, o.Subject, o.Author, o.Proof = "", "", "", "", 0
 	o.Code, o.Enhanced, o.Size = o.To[0].Code, "", 0
 	o.Delayed, o.Stalled, o.Auth, o.List, o.Unvouched = false, false, Auth{}, "", false
-	o.Content, o.Duplicate, o.ReleaseOf, o.Given = 0, false, "", ""
+	o.Content, o.Duplicate, o.ReleaseOf, o.Given, o.idHash = 0, false, "", "", messageIDHash{}
 	o.Score, o.Threshold, o.Tagged, o.Findings, o.Excused, o.About = 0, 0, false, o.Findings[:0], nil, nil
 }
 
@@ -223,7 +229,7 @@ func (m *matcher) match(o *Outcome) bool {
 			return false
 		}
 	}
-	return (m.hasTerms(o) || m.subject.Matches(o.Subject, o.Tagged)) && !m.notSubject.Matches(o.Subject, o.Tagged)
+	return (m.hasTerms(o) || slices.Contains(m.idHashes, o.idHash) || m.subject.Matches(o.Subject, o.Tagged)) && !m.notSubject.Matches(o.Subject, o.Tagged)
 }
 
 func (m *matcher) hasTerms(o *Outcome) bool {

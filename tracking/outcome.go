@@ -62,13 +62,18 @@ type Outcome struct {
 
 	// Hold identifies a message that a person can release. It is the same at each attempt
 	// (policy.HoldKey). Only held mail has these three fields, also when it is delivered after its
-	// release. Its addresses are always kept in clear. Other mail has Subject if the operator keeps subjects.
+	// release. Its addresses are always kept in clear. If the operator keeps subjects, other mail has Subject,
+	// and only the name in HeaderFrom.
 	Hold       string
 	HeaderFrom string // name and address of the author, as mail programs show them
 	Subject    string
 	// Repeated is the time of the latest attempt that Query.Brief has left out in favour of this one, or zero. It is
 	// not stored, so it ends with the pod.
 	Repeated time.Time `json:"-"`
+
+	// MessageID has no angle brackets. Only a keyed hash is stored, so a result has it only if it is Query.MessageID.
+	MessageID string `json:"-"`
+	idHash    messageIDHash
 }
 
 // A Recipient is one RCPT.

@@ -33,6 +33,8 @@ type Query struct {
 	// contains; without either, no other outcome does.
 	// NotSubject leaves out what Subject would find. Pods of earlier versions ignore both.
 	Subject, NotSubject string `json:",omitempty"`
+	// MessageID has no angle brackets. Like Subject, it matches in place of Words and Addresses. Pods up to 0.6.0 find nothing by it.
+	MessageID string `json:",omitempty"`
 	// Verdict is an Ending, or a verdict of the log.
 	Verdict string
 	// Hold restricts the search to mail that is held for somebody, whatever happened to it for

@@ -48,6 +48,14 @@ func (c *Config) hashers() []*hasher {
 	return newHashers(slices.CompactFunc(append([][]byte{c.Key}, c.MoreKeys...), bytes.Equal)...)
 }
 
+// lastingKey returns the key for hashes that are stored only once. Key may change at a restart.
+func (c *Config) lastingKey() []byte {
+	if len(c.MoreKeys) > 0 {
+		return c.MoreKeys[0]
+	}
+	return c.Key
+}
+
 // writers returns the hashers with which addresses are stored: none unless Hashed.
 func (c *Config) writers() []*hasher {
 	switch {
@@ -99,11 +107,7 @@ func New(c Config) *Ring {
 	}
 	r := &Ring{config: c, sealed: make(chan struct{}, 1), since: c.Now().UnixMilli()}
 	r.active.hashes = c.writers()
-	lasting := c.Key
-	if len(c.MoreKeys) > 0 {
-		lasting = c.MoreKeys[0] // Key may change at a restart
-	}
-	r.contentKey = sha256.Sum256(append([]byte("content "), lasting...))
+	r.contentKey = sha256.Sum256(append([]byte("content "), c.lastingKey()...))
 	c.Memory = max(c.Memory/heldShare, 2*segmentSize)
 	r.held = &Ring{config: c, sealed: make(chan struct{}, 1), series: heldMail, since: r.since, attempts: attempts{}, repeats: map[uint64]repeat{}}
 	return r
@@ -120,7 +124,10 @@ func (r *Ring) of(s series) *Ring {
 // Add stores an outcome, and sets o.Pod. It copies what it needs, so the caller may reuse o and the
 // memory of its texts. It allocates memory only for a new segment, once in some thousand calls.
 func (r *Ring) Add(o *Outcome) {
-	o.Pod = r.config.Pod
+	o.Pod, o.idHash = r.config.Pod, messageIDHash{}
+	if o.MessageID != "" {
+		o.idHash = hashMessageID(r.config.lastingKey(), o.MessageID)
+	}
 	if o.Hold != "" {
 		r.held.addHeld(o)
 	}

@@ -69,9 +69,9 @@ func (f *finder) find(ctx context.Context, s *segment) error {
 	}
 	f.entries = slices.AppendSeq(f.entries[:0], s.entries())
 	r := newDecoder(s)
-	words := f.inEntries(r.words)
+	words, hasID := f.inEntries(r.words), f.mayHaveMessageID(s.octets[headerSize:s.used])
 	for _, e := range slices.Backward(f.entries) {
-		if r.time(e) && r.at >= f.since && r.at < f.until && f.needs(r.at, r.at) && f.looksAt(r, e) && f.possible(e, words) {
+		if r.time(e) && r.at >= f.since && r.at < f.until && f.needs(r.at, r.at) && f.looksAt(r, e) && (f.possible(e, words) || hasID && f.mayHaveMessageID(e)) {
 			f.inspect(r)
 		}
 	}

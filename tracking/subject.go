@@ -3,7 +3,7 @@ package tracking
 import "slices"
 
 // Only an entry of held mail has a field for the subject. Like the author (author.go), that of other mail is stored as
-// a finding without a score. It follows the real ones, and its detail is the subject.
+// a finding without a score. It follows the real ones. Its detail is the subject, and its file the author's name.
 const (
 	subjectModule = "subject.1" // with the version
 	subjectRule   = "subject.text"
@@ -12,17 +12,17 @@ const (
 )
 
 // needsSubject reports whether an outcome's entry needs the finding.
-func needsSubject(o *Outcome) bool { return o.Subject != "" && o.Hold == "" }
+func needsSubject(o *Outcome) bool { return (o.Subject != "" || o.HeaderFrom != "") && o.Hold == "" }
 
 func (p *encoder) subject(o *Outcome) {
-	p.finding(&Finding{Module: subjectModule, Rule: subjectRule, Detail: o.Subject})
+	p.finding(&Finding{Module: subjectModule, Rule: subjectRule, Detail: o.Subject, File: o.HeaderFrom})
 }
 
 // takeSubject moves the subject from the findings of a decoded entry to its field.
 func (o *Outcome) takeSubject() {
-	o.Subject = ""
+	o.Subject, o.HeaderFrom = "", ""
 	if last := len(o.Findings) - 1; last >= 0 && o.Findings[last].Module == subjectModule {
-		o.Subject, o.Findings = o.Findings[last].Detail, o.Findings[:last]
+		o.Subject, o.HeaderFrom, o.Findings = o.Findings[last].Detail, o.Findings[last].File, o.Findings[:last]
 	}
 }
 
@@ -50,7 +50,7 @@ func (r Recipient) hasSubject() bool { return !r.Erased && r.Tenant == "" && r.C
 
 // hideErased removes the subject from an outcome that is seen, or looked for, only as the mail of erased recipients.
 func (m *matcher) hideErased(o *Outcome) {
-	if o.Subject == "" || !slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Erased }) {
+	if o.Subject == "" && !needsSubject(o) || !slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Erased }) {
 		return
 	}
 	isShown := slices.ContainsFunc(o.To, Recipient.hasSubject)
@@ -60,6 +60,8 @@ func (m *matcher) hideErased(o *Outcome) {
 		}
 	}
 	if !isShown {
-		o.Subject = ""
+		if o.Subject = ""; o.Hold == "" {
+			o.HeaderFrom = ""
+		}
 	}
 }
