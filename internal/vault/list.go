@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"sluice/internal/mail/fieldtext"
 	"sluice/internal/parse/casefold"
 )
 
@@ -50,6 +51,8 @@ type Query struct {
 	InText bool
 	// IsSubject reports whether a subject matches in place of Words. Nil: none does. Calls come at the same time.
 	IsSubject func(string) bool
+	// MessageID, without angle brackets, matches in place of Words too.
+	MessageID string
 	// Match leaves out entries for which it returns false. Nil: none. Calls come one after the other.
 	Match func(Entry) bool
 	// Limit is the size of a full page. Zero means 100; the most is 1,000.
@@ -326,7 +329,7 @@ func (s *search) add(ctx context.Context, x examined) error {
 }
 
 func (s *search) hasWords(c *Card) bool {
-	if len(s.words) == 0 || s.IsSubject != nil && s.IsSubject(c.Subject) {
+	if len(s.words) == 0 || s.IsSubject != nil && s.IsSubject(c.Subject) || c.HasMessageID(s.MessageID) {
 		return true
 	}
 	fields := []string{c.Envelope.From, c.From, c.Name, c.Subject}
@@ -338,4 +341,9 @@ func (s *search) hasWords(c *Card) bool {
 	}
 	text := casefold.String(strings.Join(fields, "\n"))
 	return !slices.ContainsFunc(s.words, func(word string) bool { return !strings.Contains(text, word) })
+}
+
+// HasMessageID reports whether the message has this id, which is without angle brackets.
+func (c *Card) HasMessageID(id string) bool {
+	return id != "" && strings.EqualFold(id, fieldtext.TrimMessageID(c.MessageID))
 }

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
 
 	"sluice/filter"
 	"sluice/internal/mail/dnsname"
+	"sluice/internal/mail/fieldtext"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/vault"
 	"sluice/policy"
@@ -73,7 +73,7 @@ func cardOf(p *stream.Parcel, counted bool) vault.Card {
 		SenderProved: isProved(m.From, p.Run.Identities()),
 	}
 	from, subject, author := p.Label()
-	c.Name, c.From = splitFrom(from)
+	c.Name, c.From = fieldtext.SplitFrom(from)
 	c.Subject, c.Proof = subject, proofs[author.Proof]
 	if !author.Address.IsNull() {
 		c.Author = string(author.Address.AppendAddress(nil))
@@ -105,17 +105,6 @@ func mailboxOf(p wire.Path) policy.Mailbox {
 // personOf returns the mailbox under which a recipient's mail is filed, in the form that the console uses.
 func personOf(p *policy.Snapshot, to wire.Path) string {
 	return string(p.Person(policy.Mailbox{Local: mailaddr.Lower(to.Local()), Domain: to.Domain()}).AppendAddress(nil))
-}
-
-// splitFrom splits a decoded From field into the name and the address that mail programs show. Either may be empty.
-func splitFrom(from string) (name, address string) {
-	if open := strings.LastIndexByte(from, '<'); open >= 0 && strings.HasSuffix(from, ">") {
-		return strings.Trim(from[:open], `" `), from[open+1 : len(from)-1]
-	}
-	if strings.Contains(from, "@") && !strings.ContainsFunc(from, unicode.IsSpace) {
-		return "", from
-	}
-	return strings.Trim(from, `" `), ""
 }
 
 // isProved reports whether SPF or DKIM has proved the domain of a reverse-path, or a domain above it.
