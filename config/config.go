@@ -136,7 +136,7 @@ type Digest struct {
 	At   []string `key:"at" check:"time" doc:"Times of day, such as 08:00. Unset at all levels: 08:00 if mail is quarantined. []: no digest."`
 	Zone string   `key:"zone" check:"zone" doc:"Time zone of these times, such as Europe/Berlin. Unset at all levels: UTC."`
 	To   string   `key:"to" check:"address" doc:"Who gets the digest of a mailbox that several people share."`
-	Full *bool    `key:"full" doc:"Give each message a row, also sure spam and copies of one campaign. Unset at all levels: false."`
+	Full *bool    `key:"full" doc:"Give each message a row with its actions, also sure spam and copies of one campaign. Unset at all levels: false."`
 }
 
 type Console struct {
@@ -163,7 +163,7 @@ type Tracking struct {
 	Memory    Size          `key:"memory" default:"64MiB" min:"2MiB" doc:"Memory limit. 64MiB are enough for about 300,000 messages. With stores, up to as much again is used for quarantined mail that was read from them."`
 	Keep      time.Duration `key:"keep" default:"30d" min:"1h" doc:"How long a message is remembered."`
 	Addresses string        `key:"addresses" default:"full" oneof:"full|hashed" doc:"Keep addresses as they are, or as keyed hashes: then a search for an address finds its mail, but no address is shown."`
-	Subjects  bool          `key:"subjects" default:"false" doc:"Keep the subject of each message, to show and search it in the console. Without it only quarantined mail has one. Subjects never reach the log."`
+	Subjects  bool          `key:"subjects" default:"false" doc:"Keep the subject and the sender's name of each message, to show and search them in the console. Without it only quarantined mail has them. They never reach the log."`
 }
 
 type Store struct {

@@ -4,6 +4,7 @@ package console
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -56,7 +57,7 @@ func TestDigestInChromium(t *testing.T) {
 		t.Run(code, func(t *testing.T) {
 			w := holdSpamDay(t, code, 200)
 			w.link("Trip")
-			lookAtDigest(t, "digest-"+code, w.lastDigest()[1])
+			lookAtDigest(t, "digest-"+code, w.lastDigest()[1], 3, 5)
 			w = holdSpamDay(t, code, 8)
 			good, sure := w.link("Trip"), w.link(map[string]string{"en": "almost certainly", "de": "fast sicher"}[code])
 			w.lookAt(t, []screen{
@@ -66,7 +67,35 @@ func TestDigestInChromium(t *testing.T) {
 	}
 }
 
-func lookAtDigest(t *testing.T, name string, html string) {
+// TestSpamDigestInChromium has senders and subjects that are longer than most in real spam. SLUICE_SPAM can name a file with
+// others, as JSON: [[name, address, subject], …].
+func TestSpamDigestInChromium(t *testing.T) {
+	var spam [][3]string
+	for i := range 46 {
+		spam = append(spam, [3]string{"Customer Rewards Department", fmt.Sprintf("notifications@mail.outlet%d.example.test", i), "Final notice: your free tool set is waiting, please confirm your delivery address today"})
+	}
+	if path := os.Getenv("SLUICE_SPAM"); path != "" {
+		if b, err := os.ReadFile(path); err != nil || json.Unmarshal(b, &spam) != nil {
+			t.Fatalf("%s is no such list: %v", path, err)
+		}
+	}
+	w := newStocked(t)
+	for i, m := range spam {
+		w.put(vault.Held, ann, m[2], func(c *vault.Card) {
+			c.Name, c.From, c.Author, c.Envelope.From, c.Text, c.Score = m[0], m[1], m[1], m[1], "", 11+float64(i)/100
+			if i < 3 {
+				c.Rule, c.Findings = "links.mixed", []vault.Finding{{Rule: "links.mixed", Score: 11}}
+			}
+		})
+	}
+	w.link("")
+	html := w.lastDigest()[1]
+	wantTexts(t, html, []string{"Probably spam (38)", "This may be phishing (3)"})
+	lookAtDigest(t, "digest-spam", html, 0, 4)
+}
+
+// lookAtDigest wants so many good messages near the top, at most so many screens, and no filled button.
+func lookAtDigest(t *testing.T, name, html string, good, screens int) {
 	axe, ctx := smtptest.NeedPeerFile(t, "/opt/axe-core/axe.min.js"), browse(t)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, html) }))
 	defer server.Close()
@@ -81,8 +110,13 @@ func lookAtDigest(t *testing.T, name string, html string) {
 				t.Fatal(err)
 			}
 			ends := see[[]int](t, ctx, `[...document.querySelectorAll("td.line")].filter(r => /Trip|Invoice|Minutes/.test(r.innerText)).map(r => Math.round(r.getBoundingClientRect().bottom))`)
-			if len(ends) != 3 || ends[2] > 2*height || see[int64](t, ctx, "document.documentElement.scrollWidth") > width {
+			if good > 0 && (len(ends) != good || ends[good-1] > height) || see[int64](t, ctx, "document.documentElement.scrollWidth") > width {
 				t.Errorf("%s: it is too wide, or the good messages end at %v", name, ends)
+			}
+			long := see[int](t, ctx, "document.documentElement.scrollHeight")
+			filled := see[int](t, ctx, `[...document.links].filter(a => [a, a.parentNode].some(e => getComputedStyle(e).backgroundColor != "rgba(0, 0, 0, 0)")).length`)
+			if t.Logf("%s: %d pixels", name, long); long > screens*height || filled > 0 {
+				t.Errorf("%s: it is longer than %d screens, or has %d filled buttons", name, screens, filled)
 			}
 			for _, v := range violations(t, ctx, string(axe)) {
 				t.Errorf("%s: %s", name, v)

@@ -40,7 +40,7 @@ func sketchText(text string) (sketch uint64) {
 	return sketch
 }
 
-// isCopyOf reports whether two messages seem to be of one campaign. Without their texts, subject and size have to tell.
+// isCopyOf reports whether two messages seem to be of one campaign. Without their texts, sender, subject and size have to tell.
 func (h *Held) isCopyOf(first *Held) bool {
 	switch {
 	case h.known || first.known || h.IsUndelivered() || first.IsUndelivered() || h.Phishing != first.Phishing || h.ByRule != first.ByRule:
@@ -50,5 +50,5 @@ func (h *Held) isCopyOf(first *Held) bool {
 	case h.sketch != 0 && first.sketch != 0:
 		return bits.OnesCount64(h.sketch^first.sketch) <= nearBits
 	}
-	return h.subject != "" && h.subject == first.subject && 10*max(h.Size, first.Size) <= 11*min(h.Size, first.Size)
+	return h.From == first.From && h.subject != "" && 10*max(h.Size, first.Size) <= 11*min(h.Size, first.Size)
 }

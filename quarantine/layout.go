@@ -5,6 +5,9 @@ import "slices"
 // maxRows is the largest number of rows in a digest: 50. Gmail cuts mail off at 102 kB.
 const maxRows = 50
 
+// likelyRows is how many rows have their actions for being the likeliest good ones: 5. Nearly all the rest is spam.
+const likelyRows = 5
+
 // A layout says what a digest does with each of its messages.
 type layout struct {
 	rows []shownRow // the likeliest good first
@@ -16,6 +19,7 @@ type layout struct {
 type shownRow struct {
 	*Held
 	copies int
+	short  bool // it has no actions, only a link to its page
 }
 
 func layOut(held []Held, p *Plan) (l layout) {
@@ -32,7 +36,8 @@ func layOut(held []Held, p *Plan) (l layout) {
 		case first >= 0:
 			l.rows[first].copies++
 		case len(l.rows) < maxRows:
-			l.rows = append(l.rows, shownRow{Held: h})
+			hasActions := p.Full || len(l.rows) < likelyRows || h.known || h.ByRule || h.IsUndelivered()
+			l.rows = append(l.rows, shownRow{Held: h, short: !hasActions})
 		default:
 			l.more++
 		}

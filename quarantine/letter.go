@@ -32,9 +32,11 @@ type letter struct {
 	Undelivered int
 	// AtSender counts the messages that wait on their senders' servers. Those are not deleted: they bounce.
 	AtSender int
+	Lists    bool // a row has a link that allows or blocks its sender
 
-	Rows []row
-	More string // about messages for which there is no room; "": there are none
+	Rows   []row       // with actions
+	Groups [2]rowGroup // short rows: spam, then suspected phishing
+	More   string      // about messages for which there is no room; "": there are none
 	// Sure counts the sure spam, and SureLink leads to it. "": there is none.
 	Sure, SureLink string
 }
@@ -45,29 +47,33 @@ type row struct {
 	When                   string // and why it is held
 	Stopped                string // "": its sender still tries
 	Copies                 string // about those that share the row; "": none does
-	// Review leads to a page that only asks. Suspected phishing has no Deliver.
-	Review, Deliver string
-	Phishing        bool
-	// These links are "" if no list entry would work for the sender, or the user may not make one.
-	AllowAndDeliver, Allow, Block string
-	ListNotes                     []string // about those of them that are for a whole mailing list
+	// Review leads to a page that only asks, and Read to the text, after a sign-in; "": it cannot be read.
+	Review, Read string
+	Actions      []action
+	ListNotes    []string // about those of them that are for a whole mailing list
+	Phishing     bool
+}
+
+// An action is a link in a row.
+type action struct{ Name, URL string }
+
+// A rowGroup has short rows under one heading.
+type rowGroup struct {
+	Heading string
+	Rows    []row
 }
 
 // Author returns the name and the address.
 func (r row) Author() string { return strings.TrimSpace(r.Name + " <" + r.Address + ">") }
 
-// Lists reports whether a row has a link that allows or blocks its sender.
-func (l *letter) Lists() bool {
-	return slices.ContainsFunc(l.Rows, func(r row) bool { return r.Allow+r.Block != "" })
-}
-
-// Lead returns the first paragraph, for HTML with its buttons or for text with its links.
-func (l *letter) Lead(buttons bool) string {
+// Lead returns the first paragraph, for HTML or for text.
+func (l *letter) Lead(isHTML bool) string {
 	again, want := "To try again, open its link.", "If you want one of these messages, open its link."
-	if buttons && slices.ContainsFunc(l.Rows, func(r row) bool { return !r.Phishing }) {
+	if isHTML && slices.ContainsFunc(l.Rows, func(r row) bool { return !r.Phishing }) {
 		again, want = "To try again, press Deliver.", "If you want one of these messages, press Deliver."
 	}
-	if l.Undelivered == len(l.Rows) {
+	rows := len(l.Rows) + len(l.Groups[0].Rows) + len(l.Groups[1].Rows)
+	if l.Undelivered == rows {
 		return l.Text("This mail came while your mail server was down, and could not be delivered afterwards. " + again)
 	}
 	const mixed = "Some of this mail came while your mail server was down, and could not be delivered afterwards. "
@@ -78,7 +84,7 @@ func (l *letter) Lead(buttons bool) string {
 		return l.Text(mixed + "The rest looks like spam or could do harm, and will be deleted automatically. " + want)
 	}
 	others := "The others will be deleted automatically."
-	if l.AtSender == len(l.Rows) {
+	if l.AtSender == rows {
 		others = "The others will not be delivered. Their senders are told so after some days."
 	} else if l.AtSender > 0 {
 		others = "The others will not be delivered. Where one still waits on its sender’s server, the sender is told so after some days."
@@ -148,37 +154,19 @@ func (d *Desk) letter(g *digest) *letter {
 	if laid.sure > 0 {
 		l.Sure, l.SureLink = l.Count("{n} more are almost certainly spam.", laid.sure), l.URL+d.pathToSure(t, 0)
 	}
-	for i, h := range laid.rows {
+	spam, phishing := &l.Groups[0], &l.Groups[1]
+	spam.Heading, phishing.Heading = l.Text("Probably spam"), l.Text("This may be phishing")
+	for _, h := range laid.rows {
 		t.key = h.key()
 		sealed := d.Keys.SealText(linkPurpose, t.append(nil))
-		at := h.Time.In(zone)
-		when := l.Text("{1}, {2}", language.Capitalise(l.Weekday(at)), at.Format(atForm))
-		l.Rows = append(l.Rows, row{
-			Name: h.Name, Address: tail(h.From), Subject: cmp.Or(h.Subject, l.Text("(no subject)")),
-			When:   l.Join(l.Text("{1}.", when), l.Text(h.Reason)),
-			Review: l.URL + backend.Review.Path(sealed), Phishing: h.Phishing,
-		})
-		if !h.Phishing {
-			l.Rows[i].Deliver = l.URL + backend.Deliver.Path(sealed)
-		}
-		if h.copies > 0 {
-			l.Rows[i].Copies = l.Join(l.Count("{n} more like it are held.", h.copies), l.Text("Your choice here is only for this message and its sender."))
-		}
-		var allow, block string
-		if mayList {
-			block = d.BlockEntry(*h.Held)
-		}
-		if mayList && !h.Phishing && h.copies == 0 { // else only the page offers it
-			allow = d.AllowEntry(*h.Held)
-		}
-		for _, note := range h.ListNotes(allow, block) {
-			l.Rows[i].ListNotes = append(l.Rows[i].ListNotes, l.Text(note, h.MailingList))
-		}
-		if allow != "" {
-			l.Rows[i].AllowAndDeliver, l.Rows[i].Allow = l.URL+backend.AllowAndDeliver.Path(sealed), l.URL+backend.Allow.Path(sealed)
-		}
-		if block != "" {
-			l.Rows[i].Block = l.URL + backend.Block.Path(sealed)
+		switch r := l.makeRow(h, sealed, &g.plan); {
+		case !h.short:
+			r.Actions, r.ListNotes = d.listActions(l, h.Held, sealed, mayList)
+			l.Rows = append(l.Rows, r)
+		case h.Phishing:
+			phishing.Rows = append(phishing.Rows, r)
+		default:
+			spam.Rows = append(spam.Rows, r)
 		}
 		if h.IsUndelivered() {
 			l.Undelivered++
@@ -186,14 +174,58 @@ func (d *Desk) letter(g *digest) *letter {
 		if h.Where == AtSender {
 			l.AtSender++
 		}
-		if h.Stopped {
-			l.Rows[i].Stopped = l.Text(sayStopped)
-		}
 	}
 	if l.AtSender > 0 && d.site.EarlyDigests() {
 		l.Schedule = l.Join(l.Schedule, l.Text("Mail that waits on its sender’s server is also announced in between, at most six times a day."))
 	}
 	return l
+}
+
+// makeRow returns a row without actions. sealed is the token of its links.
+func (l *letter) makeRow(h shownRow, sealed string, p *Plan) row {
+	at := h.Time.In(cmp.Or(p.Zone, time.UTC))
+	when := l.Text("{1}, {2}", language.Capitalise(l.Weekday(at)), at.Format(atForm))
+	r := row{
+		Name: h.Name, Address: cmp.Or(tail(h.From), l.Text("a mail server")), Subject: cmp.Or(h.Subject, l.Text("(no subject)")),
+		When:   l.Join(l.Text("{1}.", when), l.Text(h.Reason)),
+		Review: l.URL + backend.Review.Path(sealed), Phishing: h.Phishing,
+	}
+	if h.IsStored() && p.To == "" { // another reader of the digest has no right to the text
+		r.Read = l.URL + "/quarantine/" + url.PathEscape(h.ID)
+	}
+	if h.copies > 0 {
+		r.Copies = l.Count("{n} more like it are held.", h.copies)
+	}
+	if h.Stopped {
+		r.Stopped = l.Text(sayStopped)
+	}
+	return r
+}
+
+// listActions returns the links that would work for a message, and sets l.Lists. Only its page delivers or allows suspected phishing.
+func (d *Desk) listActions(l *letter, h *Held, sealed string, mayList bool) (all []action, notes []string) {
+	var allow, block string
+	if mayList {
+		block = d.BlockEntry(*h)
+	}
+	if mayList && !h.Phishing {
+		allow = d.AllowEntry(*h)
+	}
+	l.Lists = l.Lists || allow+block != ""
+	add := func(works bool, name string, a backend.LinkAction) {
+		if works {
+			all = append(all, action{name, l.URL + a.Path(sealed)})
+		}
+	}
+	add(!h.Phishing, l.Text("Deliver"), backend.Deliver)
+	add(allow != "", l.Text("Allow and deliver"), backend.AllowAndDeliver)
+	add(allow != "", l.Text("Allow"), backend.Allow)
+	add(block != "", l.Text("Block"), backend.Block)
+	add(h.Phishing, l.Text("Details"), backend.Review)
+	for _, note := range h.ListNotes(allow, block) {
+		notes = append(notes, l.Text(note, h.MailingList))
+	}
+	return all, notes
 }
 
 // tail returns an address, or only its end if it is too long for a row.

@@ -124,6 +124,7 @@ Change this: https://filter.example.test/settings
 // Text from senders is shown as one line of plain text, and cut off.
 func TestDigestOfHostileMail(t *testing.T) {
 	w := newWorld(t, clockAt(at("15 08:00")))
+	w.plan = func(string) Plan { return Plan{At: []string{"08:00"}, Full: true} }
 	for i := range 60 {
 		w.hold(at("14 09:00").Add(time.Duration(i)*time.Minute), ann, fmt.Sprint(i), func(o *tracking.Outcome) {
 			o.Size = 1 << i // so that none is a copy

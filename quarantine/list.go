@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/mail/fieldtext"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/casefold"
 	"sluice/internal/parse/mailquery"
@@ -46,7 +47,8 @@ type Query struct {
 	Strays       bool      // adds the owners' strays (Held.IsStray)
 	NoOthers     bool      // with Strays and an address in Rcpt, lists only the strays that are filed under it
 
-	subject *mailquery.Subject // nil: none
+	subject   *mailquery.Subject // nil: none
+	messageID string             // that Subject may be; only the vault knows those of its mail
 }
 
 const (
@@ -87,6 +89,7 @@ type Page struct {
 // page may be short or empty without being the last.
 func (d *Desk) ListPage(ctx context.Context, q Query) (Page, error) {
 	q.subject = mailquery.ReadSubject(q.Subject)
+	q.messageID, _ = fieldtext.ReadMessageID(q.Subject)
 	if d.Vault != nil {
 		return d.listWithVault(ctx, q)
 	}
@@ -181,7 +184,7 @@ func (q *Query) wants(h *Held) bool {
 	if q.From != "" && !isFrom(h.From, q.From) && !isFrom(h.Sender, q.From) {
 		return false
 	}
-	if q.Text == "" || isSubject {
+	if q.Text == "" || isSubject || h.entry != nil && h.entry.Card.HasMessageID(q.messageID) {
 		return true
 	}
 	text := casefold.String(strings.Join([]string{h.Name, h.From, h.Sender, h.Rcpt, h.Subject, h.subject, mailaddr.Fold(h.From), mailaddr.Fold(h.Sender)}, "\n"))

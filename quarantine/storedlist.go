@@ -94,7 +94,7 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 			ask.Scope = vault.OfMailboxes(names{d}.TenureOf(mailbox).Names, []string{mailbox})
 		}
 		ask.Words, ask.InText, q.Text = q.Text, q.InText, ""
-		ask.IsSubject = q.isSubject
+		ask.IsSubject, ask.MessageID = q.isSubject, q.messageID
 	}
 	if asked, known := d.askedFor(&q); known { // or each look of staff at their list would read all cards of their tenant
 		if len(asked) == 0 {

@@ -184,13 +184,17 @@ func TestLinksReachAllSureSpam(t *testing.T) {
 
 func TestCopiesShareARow(t *testing.T) {
 	inBothQuarantines(t, func(t *testing.T, _ *vaulted, d *Desk, hold func(kept), digest func(string) string) {
-		hold(kept{subject: "prize", from: "a@one.test"})
+		hold(kept{subject: "prize", from: "a@one.test", text: prose(rand.New(rand.NewPCG(1, 2)), 50)})
 		hold(kept{subject: "minutes"})
-		hold(kept{subject: "prize", from: "b@two.test"})
+		hold(kept{subject: "prize", from: "b@two.test", text: prose(rand.New(rand.NewPCG(1, 2)), 50)})
 		hold(kept{subject: "prize", from: "c@three.test"})
 		text := digest("15 08:00")
-		wantIn(t, text, []string{"4 messages are held", "a@one.test", "minutes", "2 more like it are held."}, "b@two.test", "c@three.test")
-		if l := openAfter(t, d, text, "See all: "); l.Held.From != "a@one.test" || subjects(l.Others) != "prize prize minutes" {
+		if strings.HasSuffix(t.Name(), AtSender) { // no text is known there
+			wantIn(t, text, []string{"a@one.test", "b@two.test", "c@three.test"}, "like it")
+			return
+		}
+		wantIn(t, text, []string{"4 messages are held", "a@one.test", "minutes", "c@three.test", "1 more like it"}, "b@two.test")
+		if l := openAfter(t, d, text, "See all: "); l.Held.From != "a@one.test" || subjects(l.Others) != "prize minutes prize" {
 			t.Errorf("%s, then %s", l.Held.From, subjects(l.Others))
 		}
 	})
@@ -215,8 +219,9 @@ func TestWhatIsACopy(t *testing.T) {
 		"another greeting and subject": {func(h *Held) { h.subject, h.sketch = "Hello", sketchText("Hi there "+letter) }, true},
 		"another text":                 {func(h *Held) { h.sketch = sketchText(prose(r, 200)) }, false},
 		"the sender's next invoice":    {func(h *Held) { h.From, h.subject = first.From, "Invoice 2" }, false},
-		"no text":                      {func(h *Held) { h.sketch, h.Size = 0, 2100 }, true},
-		"no text, and another size":    {func(h *Held) { h.sketch, h.Size = 0, 3000 }, false},
+		"no text":                      {func(h *Held) { h.From, h.sketch, h.Size = first.From, 0, 2100 }, true},
+		"no text, and another sender":  {func(h *Held) { h.sketch = 0 }, false},
+		"no text, and another size":    {func(h *Held) { h.From, h.sketch, h.Size = first.From, 0, 3000 }, false},
 		"no text, and another subject": {func(h *Held) { h.sketch, h.subject = 0, "Invoice 2" }, false},
 		"a known sender":               {func(h *Held) { h.known = true }, false},
 		"phishing":                     {func(h *Held) { h.Phishing = true }, false},

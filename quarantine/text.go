@@ -1,9 +1,7 @@
 package quarantine
 
 import (
-	"strings"
-	"unicode"
-
+	"sluice/internal/mail/fieldtext"
 	"sluice/internal/parse/mailquery"
 	"sluice/stream/wire"
 )
@@ -26,14 +24,6 @@ func shown(text string, size int) string {
 
 // author splits a stored From field into a name and an address. Either may be empty.
 func author(from string) (name, address string) {
-	from = strings.TrimSpace(from[:min(len(from), readSize)])
-	if open := strings.LastIndexByte(from, '<'); open >= 0 && strings.HasSuffix(from, ">") {
-		name, address = from[:open], from[open+1:len(from)-1]
-	} else if strings.Contains(from, "@") && !strings.ContainsFunc(from, unicode.IsSpace) {
-		address = from
-	} else {
-		name = from
-	}
-	name = strings.Trim(strings.TrimSpace(name), `"`)
+	name, address = fieldtext.SplitFrom(from[:min(len(from), readSize)])
 	return shown(name, nameSize), shown(address, addressSize)
 }

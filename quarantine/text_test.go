@@ -38,6 +38,8 @@ func TestAuthor(t *testing.T) {
 		`"Vogt, Lena" <photos@vogt.test>`:       {"Vogt, Lena", "photos@vogt.test"},
 		"info@partner.test":                     {"", "info@partner.test"},
 		"<info@partner.test>":                   {"", "info@partner.test"},
+		"Boss <Head Office>":                    {"Boss <Head Office>", ""},
+		"a@old.test (Old Style)":                {"Old Style", "a@old.test"},
 		"Partner Ltd":                           {"Partner Ltd", ""},
 		"it@school.test <x@evil.test>":          {"it@school.test", "x@evil.test"},
 		"a <b@c.test> <x@evil.test>":            {"a <b@c.test>", "x@evil.test"},
