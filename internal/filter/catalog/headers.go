@@ -69,7 +69,7 @@ var Headers = Table{
 		Text: "The header has the marks of a program that is used almost only for unwanted mail.",
 		Note: "The detail names the field."},
 	{Name: "headers.mailer_odd", Score: 3.2, Cap: tally.Signs, Unless: tally.Posted | tally.Bulk, Reason: spamProgram,
-		Text: "The header names a program for mass mail from a desk, or one that has been obsolete for ten years, or has the Message-ID of a program that it does not name."},
+		Text: "The header names a desktop bulk mailer, or one that has been obsolete for ten years, or has the Message-ID of a program that it does not name."},
 	{Name: "headers.date_language", Score: 2.5, Cap: tally.Signs, Reason: foreignZone, Text: "The subject is Japanese, but Date has the time zone of China."},
 	{Name: "headers.from_stray", Score: 3, Cap: tally.Signs, Cause: tally.Writing, Reason: oddCharacters, Text: "The name in From ends with a comma, semicolon, underscore or vertical bar."},
 	{Name: "headers.from_symbols", Score: 3, Cap: tally.Signs, Cause: tally.Writing, Reason: oddCharacters, Text: "The name in From contains emoji or other symbols."},

@@ -48,7 +48,7 @@ var (
 	busy             = &Reason{Why: "it could not be handled here just then", Helps: []Help{wait}}
 	guessesAddresses = &Reason{Why: "its sender’s server tries many addresses that do not exist",
 		Told: "The server that sent it has tried many mailboxes that do not exist.", Helps: []Help{wait}}
-	loop = &Reason{Why: "it goes round in circles between mail servers", Told: "It has gone round in circles between mail servers.",
+	loop = &Reason{Why: "it is caught in a mail loop", Told: "It is caught in a mail loop.",
 		Helps: []Help{{"Tell the people who run your mail server", "A forwarding rule leads back to its beginning."}}}
 	markMissed = &Reason{Why: "it was too large for its mark to be corrected"}
 	noRoom     = &Reason{Why: "there was no memory left for it", Told: "There was no room for it just then.", Helps: []Help{wait}}
@@ -114,7 +114,7 @@ var (
 	falseFileName = &Reason{Why: "the name of a file in it hides what the file is",
 		Told:  "The name of a file in it hides what kind of file it is.",
 		Helps: []Help{{"Give the file a plain name", "Use letters, digits, one dot and its true ending, as in “plan.pdf”."}}}
-	falseFileType = &Reason{Why: "a file in it is not what its name says", Told: "A file in it is of another kind than its name says.",
+	falseFileType = &Reason{Why: "a file in it is not what its name says", Told: "A file in it is not what its name says.",
 		Helps: []Help{AsPDF}}
 	attachedPage = &Reason{Why: "a web page is attached to it, as in mail that steals passwords", Helps: []Help{AsPDF}}
 	testSpam     = &Reason{Why: "it contains the test text for spam filters", Told: "It contains GTUBE, a text that every spam filter refuses."}
@@ -145,40 +145,40 @@ var (
 	noAuthor         = &Reason{Why: "it does not say clearly who wrote it", Told: "It names several authors, or none.", Helps: []Help{plainText}}
 	incompleteHeader = &Reason{Why: "its header is incomplete", Helps: []Help{otherProgram}}
 	noSubject        = &Reason{Why: "it has no subject", Helps: []Help{changeSubject}}
-	noRecipient      = &Reason{Why: "it does not show to whom it was sent", Helps: []Help{nameRecipient}}
-	addressInName    = &Reason{Why: "the sender’s name hides the real address", Told: "The sender’s name shows something else than the address.",
+	noRecipient      = &Reason{Why: "it does not show its recipients", Helps: []Help{nameRecipient}}
+	addressInName    = &Reason{Why: "the sender’s name hides the real address", Told: "The sender’s name does not match the address.",
 		Helps: []Help{ownName}}
-	domainInName    = &Reason{Why: "the sender’s name shows something else than the address", Helps: []Help{ownName}}
+	domainInName    = &Reason{Why: "the sender’s name does not match the address", Helps: []Help{ownName}}
 	oddCharacters   = &Reason{Why: "the sender’s name or address has unusual characters", Helps: []Help{ownName}}
 	oddForm         = &Reason{Why: "it is encoded or built in an unusual way", Helps: []Help{otherProgram}}
-	replyToFreemail = &Reason{Why: "replies would go to a free mail account", Told: "Replies to it would go to another address than yours.",
+	replyToFreemail = &Reason{Why: "replies would go to a free mail account", Told: "Replies to it would not go to your address.",
 		Helps: []Help{removeReply}}
-	replyElsewhere = &Reason{Why: "replies would go to another domain", Told: "Replies to it would go to another address than yours.",
+	replyElsewhere = &Reason{Why: "replies would go to another domain", Told: "Replies to it would not go to your address.",
 		Helps: []Help{removeReply}}
 	toItself    = &Reason{Why: "it is addressed to its own sender", Helps: []Help{nameRecipient}}
 	distantDate = &Reason{Why: "its date is in the future or long past", Helps: []Help{writeAgain}}
-	spamSubject = &Reason{Why: "its subject looks like that of spam", Told: "Its subject looks like that of advertising.",
+	spamSubject = &Reason{Why: "its subject looks like spam", Told: "Its subject looks like advertising.",
 		Helps: []Help{changeSubject}}
 	falseReply  = &Reason{Why: "only its subject says that it is a reply", Helps: []Help{changeSubject}}
 	spamProgram = &Reason{Why: "the program that wrote it is often used for spam", Helps: []Help{otherProgram}}
-	manyHops    = &Reason{Why: "it has passed unusually many servers", Helps: []Help{ownServer}}
+	manyHops    = &Reason{Why: "it passed through an unusual number of servers", Helps: []Help{ownServer}}
 	empty       = &Reason{Why: "it is empty"}
 	onlyHTML    = &Reason{Why: "it has no plain text version", Helps: []Help{plainText}}
 	falseBrand  = &Reason{Why: "it uses a company’s name, but does not come from there",
 		Told: "It shows the name of a company, but does not come from there.", Helps: []Help{ownServer}}
 	abusedDomain     = &Reason{Why: "the sender’s domain is of a kind that is often used for spam"}
-	generatedAddress = &Reason{Why: "the sender’s address looks made by a program", Helps: []Help{ownServer}}
+	generatedAddress = &Reason{Why: "the sender’s address looks machine-generated", Helps: []Help{ownServer}}
 	foreignZone      = &Reason{Why: "its language does not fit its time zone", Helps: []Help{plainText}}
 	freemailBlind    = &Reason{Why: "it comes from a free mail account and does not show its recipients",
-		Told: "It does not show to whom it was sent.", Helps: []Help{nameRecipient}}
+		Told: "It does not show its recipients.", Helps: []Help{nameRecipient}}
 	replyToOtherFreemail = &Reason{Why: "replies would go to another free mail account",
-		Told: "Replies to it would go to another address than yours.", Helps: []Help{removeReply}}
+		Told: "Replies to it would not go to your address.", Helps: []Help{removeReply}}
 	calledByAddress = &Reason{Why: "its subject or the sender’s name contains the recipient’s address", Helps: []Help{changeSubject}}
 )
 
 // Reasons about links and words.
 var (
-	falseLink = &Reason{Why: "its links lead elsewhere than they say", Told: "Links in it lead elsewhere than they say.",
+	falseLink = &Reason{Why: "its links do not go where they claim to", Told: "Its links do not go where they claim to.",
 		Helps: []Help{{"Write out the links", "Put the address itself into the text, instead of words with a link behind them."}}}
 	imitatingLink = &Reason{Why: "its links imitate the names of other sites", Told: "Links in it use letters that look like others.",
 		Helps: []Help{plainText}}
@@ -192,22 +192,22 @@ var (
 		Told: "An attached web page asks for a password.", Helps: []Help{AsPDF}}
 	activePicture = &Reason{Why: "a picture or web page in it contains a program, a form or another page",
 		Helps: []Help{{"Send it as PNG, JPEG or PDF", "Mail filters seldom stop such files."}}}
-	onlyPicture  = &Reason{Why: "it is one picture that is a link", Helps: []Help{plainText}}
+	onlyPicture  = &Reason{Why: "it contains only a linked image", Helps: []Help{plainText}}
 	foreignLinks = &Reason{Why: "none of its links leads to the sender’s site", Helps: []Help{plainText}}
 	trackingLink = &Reason{Why: "its links would tell the sender that somebody has read it", Told: "Links in it contain the recipient’s address.",
 		Helps: []Help{plainText}}
-	hiddenText = &Reason{Why: "it hides much text from its reader", Told: "It contains much text that its reader cannot see.",
+	hiddenText = &Reason{Why: "it contains hidden text", Told: "It contains hidden text.",
 		Helps: []Help{plainText}}
 	plainLinks = &Reason{Why: "its links look like those in spam", Told: "None of its links begins with https.",
 		Helps: []Help{{"Use links with https", "Change http to https in each link, and send the message again."}}}
 	madeUpSite = &Reason{Why: "links in it lead to a site whose name looks made up", Helps: []Help{plainText}}
 	onlyPDF    = &Reason{Why: "it has hardly any text, and a PDF that leads to another site",
 		Helps: []Help{{"Say what the file is", "Write a few sentences about it, and send the message again."}}}
-	scamWords = &Reason{Why: "its words are like those of scams or advertising", Helps: []Help{plainText}}
-	blackmail = &Reason{Why: "it reads like blackmail", Told: "Its words are like those of scams or advertising.", Helps: []Help{plainText}}
-	threat    = &Reason{Why: "it warns of danger to an account, a parcel or a payment", Told: "Its words are like those of scams or advertising.",
+	scamWords = &Reason{Why: "it reads like a scam or an advertisement", Helps: []Help{plainText}}
+	blackmail = &Reason{Why: "it reads like blackmail", Told: "It reads like a scam or an advertisement.", Helps: []Help{plainText}}
+	threat    = &Reason{Why: "it claims a problem with an account, a parcel or a payment", Told: "It reads like a scam or an advertisement.",
 		Helps: []Help{plainText}}
-	falseInvoice = &Reason{Why: "it looks like a false invoice that asks for a call", Told: "Its words are like those of scams or advertising.",
+	falseInvoice = &Reason{Why: "it looks like a fake invoice that asks you to call", Told: "It reads like a scam or an advertisement.",
 		Helps: []Help{plainText}}
 	listedLink = &Reason{Why: "it has a link that is known for fraud or malware", Told: "A link in it is on a list of dangerous sites.",
 		Helps: []Help{plainText}}
@@ -242,7 +242,7 @@ var (
 	goodBefore    = &Reason{Why: "the same sender or server has sent good mail before"}
 	spamBefore    = &Reason{Why: "the same sender or server has sent spam before", Helps: []Help{ownServer}}
 	correspondent = &Reason{Why: "its recipient has written to its sender", Told: "The recipient has written to you before."}
-	backscatter   = &Reason{Why: "it returns a message that its recipient never sent",
+	backscatter   = &Reason{Why: "it is a bounce for a message that its recipient never sent",
 		Told: "It returns a message that the recipient has not sent. Somebody else has used the address."}
 	likeKnownSpam  = &Reason{Why: "it resembles known spam", Told: "It reads like advertising sent to many people.", Helps: []Help{plainText}}
 	likeGoodMail   = &Reason{Why: "it resembles good mail"}
@@ -272,7 +272,7 @@ var (
 		Told: "It has a link to a site that the recipient’s organisation does not accept."}
 	protectedName = &Reason{Why: "it shows the name of somebody you know, but does not come from that person",
 		Told: "It shows a name that the recipient knows from another address.", Helps: []Help{ownServer}}
-	similarDomain = &Reason{Why: "its sender’s domain looks like yours, but is another", Told: "Your domain looks like the recipient’s own.",
+	similarDomain = &Reason{Why: "its sender’s domain is a lookalike of yours", Told: "Your domain looks like the recipient’s own.",
 		Helps: []Help{ownServer}}
 	ownRule = &Reason{Why: "a rule of this organisation applies to it", Told: "A rule of the recipient’s organisation does not accept it."}
 )
