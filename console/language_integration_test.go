@@ -12,7 +12,7 @@ import (
 // cutText finds text that is wider than its box or the window, and words that are broken in buttons and menus.
 const cutText = `[...document.querySelectorAll("body :is(h1, h2, h3, p, a, button, label, summary, th, td, .out)")].filter(e => {
 	if (!e.checkVisibility() || e.closest(".skip, .vh")) return false;
-	if (e.getBoundingClientRect().right > innerWidth + 1 || e.clientWidth && e.scrollWidth > e.clientWidth + 1 && !e.matches("td, p:has(.text), .flow")) return true;
+	if (e.getBoundingClientRect().right > innerWidth + 1 || e.clientWidth && e.scrollWidth > e.clientWidth + 1 && !e.matches("td, p:has(.text)")) return true;
 	const text = [...e.childNodes].find(n => n.nodeType == 3), word = e.matches("button, nav a") && text && /[a-zäöüß]{6,}/i.exec(text.data);
 	if (!word) return false;
 	const range = new Range();

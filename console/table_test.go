@@ -201,7 +201,7 @@ func TestTextsOfTheTableStayText(t *testing.T) {
 	for _, path := range []string{toReview, "/quarantine?open=" + url.QueryEscape(key), "/quarantine/" + strings.Replace(key, " ", "?rcpt=", 1)} {
 		page := text(it.get(path))
 		wantTexts(t, page, []string{"&lt;img src=x&gt;"}, "<img src=x", "\u202e")
-		wantTexts(t, regexp.MustCompile(`<div class="letter words">[^<]*`).ReplaceAllString(page, ""), nil, strings.Repeat("W", 2000)) // only the message's own text is whole
+		wantTexts(t, regexp.MustCompile(`<div class="letter words" tabindex="0">[^<]*`).ReplaceAllString(page, ""), nil, strings.Repeat("W", 2000)) // only the message's own text is whole
 	}
 	for _, path := range []string{toReview, "/mail", "/quarantine"} {
 		if lines, _ := it.save(path); len(lines) != 1 || !strings.HasPrefix(lines[0][4], "'=1+1;'@x <img src=x> fdp") {

@@ -332,11 +332,11 @@ func (w *world) link(subject string) string {
 		w.t.Fatal(err)
 	}
 	_, after, _ := strings.Cut(string(digest), subject)
-	_, after, found := strings.Cut(after, "https://filter.example.test")
+	_, after, found := strings.Cut(after, "https://filter.example.test/q/")
 	if !found {
 		w.t.Fatalf("the digest has no link for %q:\n%s", subject, digest)
 	}
-	return strings.Fields(after)[0]
+	return "/q/" + strings.Fields(after)[0]
 }
 
 // linkTo returns the link for another action in the same row of a digest.

@@ -6,7 +6,6 @@ import (
 	"sluice/console/internal/web"
 	"sluice/quarantine"
 	"sluice/settings"
-	"sluice/tracking"
 )
 
 // Treat carries out the visitor's decision about a held message, which it returns. A person who may
@@ -71,17 +70,4 @@ func (d Decided) Done() string {
 		return "The message is on its way"
 	}
 	return "Somebody has to forward it"
-}
-
-// Flow returns the ending that the picture on the page shows for the message.
-func (d Decided) Flow() tracking.Ending {
-	switch a := d.Answer; {
-	case a == nil || a.Failed || a.State == quarantine.Asked, d.Act == settings.Allow && a.State == quarantine.Waiting:
-		return tracking.Held
-	case d.Act == "delete":
-		return tracking.Refused
-	case a.State == quarantine.Released && !d.HasStopped:
-		return tracking.Delivered
-	}
-	return tracking.Waiting
 }

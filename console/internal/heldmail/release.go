@@ -1,7 +1,6 @@
 package heldmail
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -262,8 +261,21 @@ func (c *Pages) unlist(q *web.Call, page *releasePage, id string) (any, error) {
 	return page, nil
 }
 
-// Author returns the sender's name, or else the address, or "".
-func (p *releasePage) Author() string { return cmp.Or(p.Held.Name, p.Held.From) }
+// Author returns the sender's address, after the name if there is one, or "".
+func (p *releasePage) Author() string {
+	if p.Held.Name == "" {
+		return p.Held.From
+	}
+	return p.Held.Name + " <" + p.Held.From + ">"
+}
+
+// ReadPath returns the page with a message's text, or "" if that is not stored. It needs a sign-in, as a link can be passed on.
+func (v *view) ReadPath(h quarantine.Held) string {
+	if !h.IsStored() {
+		return ""
+	}
+	return HeldShelf.Link(h)
+}
 
 func linesOf(text string) (all []string) {
 	for line := range strings.Lines(text) {

@@ -134,7 +134,7 @@ func (c *Pages) addArrivals(q *web.Call, mail []Message, known []tracking.Outcom
 			o.ID, o.Time, o.ReleaseOf = a.ID, a.Time, ""
 			o.Pod, o.Peer, o.Auth, o.Proof, o.Score, o.Findings, o.Excused = a.Pod, a.Peer, a.Auth, a.Proof, a.Score, a.Findings, a.Excused
 			mail[i] = MessageOf(&o)
-			mail[i].ID, mail[i].Time, mail[i].To = m.ID, m.Time, m.To
+			mail[i].ID, mail[i].Time, mail[i].To, mail[i].released = m.ID, m.Time, m.To, m.released
 		}
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"sluice/internal/parse/mailquery"
 	"sluice/quarantine"
 	"sluice/settings"
-	"sluice/tracking"
 )
 
 // A HeldPage is a list of held mail, copies or waiting mail, the newest first.
@@ -195,17 +194,6 @@ func (c *Pages) showHeld(q *web.Call) (any, error) {
 
 // IsDelivered reports whether the message has been delivered from the vault's held mail.
 func (m *HeldMessage) IsDelivered() bool { return m.IsStored() && m.State == quarantine.Released }
-
-// Flow returns the ending that the picture on the page shows for the message.
-func (m *HeldMessage) Flow() tracking.Ending {
-	switch {
-	case m.Shelf == heldmail.WaitingShelf:
-		return tracking.Waiting
-	case m.Shelf == heldmail.CopyShelf, m.Answer == nil && m.IsDelivered():
-		return tracking.Delivered
-	}
-	return m.Decided.Flow()
-}
 
 // A treatment is a decision about a held message.
 type treatment struct {

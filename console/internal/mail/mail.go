@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
+	"sluice/internal/mail/fieldtext"
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/ui/language"
@@ -46,6 +47,7 @@ type Message struct {
 	WouldDelay bool `json:"would_delay,omitempty"`
 
 	Subject string `json:"subject,omitempty"` // of held mail, and with tracking.subjects of all
+	Name    string `json:"name,omitempty"`    // in From; likewise
 	// Doubt is what speaks most against a message that has no Reason, if it has some points.
 	Doubt string `json:"doubt,omitempty"`
 	// Phishing means that Reason or Doubt ends with a warning of it.
@@ -55,7 +57,8 @@ type Message struct {
 
 	Ending tracking.Ending `json:"-"`
 
-	outcome *tracking.Outcome
+	outcome  *tracking.Outcome
+	released bool
 }
 
 // A recipient is one mailbox that the message was for. Verdict and Rule are set if they differ
@@ -74,10 +77,13 @@ func MessageOf(o *tracking.Outcome) Message {
 		ID: o.ID, Time: o.Time, Tenant: o.Tenant, From: web.Plain(tracking.QuoteAddress(o.From)), Author: web.Plain(tracking.QuoteAddress(o.Author)),
 		Verdict: o.Verdict, Rule: o.Rule, Subject: web.Plain(o.Subject),
 		Reason: strings.TrimSuffix(tracking.Sentence(because(o)), "."), Score: o.Score, Size: o.Size, Peer: o.Peer, Held: o.Ending() == tracking.Held, Ending: o.Ending(),
-		To: make([]recipient, len(o.To)), outcome: o, MailingList: web.Plain(o.List),
+		To: make([]recipient, len(o.To)), outcome: o, released: isReleased(o), MailingList: web.Plain(o.List),
 	}
 	for i, to := range o.To {
 		m.To[i] = recipient{Address: web.Plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule}
+	}
+	if m.Name = web.Plain(o.HeaderFrom); o.Hold != "" {
+		m.Name, _ = fieldtext.SplitFrom(m.Name)
 	}
 	m.addDeparture(o)
 	m.addForecast(o)
@@ -142,7 +148,7 @@ func (c *Pages) findPasted(q *web.Call) (any, error) {
 	}
 	if text := q.Form("q"); len(text) > maxTyped && err == nil && found.findsSubject() {
 		fields.Set("q", mailquery.ReadSubject(text).Text)
-	} else if len(text) > maxTyped {
+	} else if id, _ := fieldtext.ReadMessageID(text); len(text) > maxTyped && id == "" {
 		if t := mailquery.Read(text, c.rights.NowFor(q.Who)); t.Form == mailquery.Bounce {
 			if fields.Set("q", t.String()); t.Cut && err == nil {
 				return c.showFound(q, found) // only this page can say what was left out
@@ -268,7 +274,7 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 	} else if fields.Get("limit") == "1" {
 		few = 0
 	}
-	s := search{mail: c.Mail, base: query, text: mailquery.Read(text, now), subject: mailquery.ReadSubject(fields.Get("q"))}
+	s := search{mail: c.Mail, base: query, typed: fields.Get("q"), text: mailquery.Read(text, now), subject: mailquery.ReadSubject(fields.Get("q"))}
 	if fields.Get("near") != "" {
 		return c.findCloseCalls(q, &s, fields)
 	}
@@ -281,9 +287,10 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 	if err != nil {
 		return nil, err
 	}
+	told := read.narrowTo(found.Mail)
 	page := &MailPage{
 		Pods: found.Pods, Query: fields, counted: found,
-		Read: read.describe(language.English, query, now.Location()), reading: read, base: query, Verdict: strings.TrimPrefix(verdict, "all"),
+		Read: told.describe(language.English, query, now.Location()), reading: told, base: query, Verdict: strings.TrimPrefix(verdict, "all"),
 	}
 	found.Pods = slices.Concat(found.Pods, read.pods)
 	list := folding{search: &s, read: read, query: query}

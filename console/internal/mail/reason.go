@@ -57,6 +57,12 @@ func hasFinding(o *tracking.Outcome, rule string) bool {
 	return false
 }
 
+// isReleased reports whether an outcome is the delivery of quarantined mail.
+func isReleased(o *tracking.Outcome) bool {
+	isHeld := func(to tracking.Recipient) bool { return to.Verdict == "held" || to.Verdict == "quarantined" }
+	return o.Verdict == "delivered" && (o.ReleaseOf != "" || o.Hold != "" && !slices.ContainsFunc(o.To, isHeld))
+}
+
 // doubtfulScore is the score from which a delivered message shows what speaks against it: 3, half of the usual threshold.
 const doubtfulScore = 3
 

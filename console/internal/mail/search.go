@@ -21,7 +21,7 @@ import (
 //	all that it has: addresses, words and date
 //	for a sentence or a bounce, each address by itself; see rank
 //
-// Besides, it may be a subject: see addSubject.
+// Besides, it may be a subject or a Message-ID: see addSubject and chooseWithMessageID.
 
 // A reading is the way in which a text was understood.
 type reading struct {
@@ -54,6 +54,7 @@ type search struct {
 	text mailquery.Text
 	pods []tracking.Pod // that have not answered a try
 
+	typed   string             // the whole text as it came
 	subject *mailquery.Subject // the whole text; nil: it is empty
 }
 
@@ -61,7 +62,7 @@ type search struct {
 func (s *search) choose(ctx context.Context) reading {
 	ctx, cancel := context.WithTimeout(ctx, tryTime)
 	defer cancel()
-	r := s.addSubject(ctx, s.chooseTerms(ctx))
+	r := s.chooseWithMessageID(ctx)
 	r.pods = s.pods
 	return r
 }
@@ -307,7 +308,7 @@ func (r *reading) join(base tracking.Query) (all []tracking.Query) {
 	}
 	for _, own := range r.queries {
 		q := base
-		q.Subject, q.NotSubject = own.Subject, own.NotSubject
+		q.Subject, q.NotSubject, q.MessageID = own.Subject, own.NotSubject, own.MessageID
 		q.IDs, q.Words, q.Addresses = own.IDs, own.Words, slices.Clone(own.Addresses)
 		for _, party := range [...]struct {
 			field *string

@@ -62,6 +62,9 @@ func describeParties(l *language.Language, q tracking.Query) string {
 	if len(q.IDs) > 0 {
 		parts = append(parts, l.Text("with the number {1}", web.Plain(strings.Join(q.IDs, ", "))))
 	}
+	if q.MessageID != "" && len(q.Addresses)+len(q.Words) == 0 {
+		parts = append(parts, l.Text("with the Message-ID {1}", web.Plain(q.MessageID)))
+	}
 	if q.From != "" {
 		parts = append(parts, l.Text("sent by {1}", web.Plain(q.From)))
 	}

@@ -93,6 +93,18 @@ func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) *story {
 	return s
 }
 
+// ShownLines returns the lines that have points, or that explain the verdict without any.
+func (s *story) ShownLines() []line {
+	return slices.DeleteFunc(slices.Clone(s.Lines), func(l line) bool {
+		return l.Given == 0 && l.Counted == 0 && l.Finding.Score == 0 && l.Finding.Entry == "" && l.Rule != s.Rule && l.Finding.Module != "llm"
+	})
+}
+
+// IsClean reports whether a message was checked and delivered, and no rule has decided.
+func (s *story) IsClean() bool {
+	return s.Size > 0 && s.Ending == tracking.Delivered && s.Rule == "" && !isReleased(s.Outcome)
+}
+
 // letThrough adds one of the remedies, and shows the story again.
 func (c *Pages) letThrough(q *web.Call) (any, error) {
 	page, err := c.story(q)

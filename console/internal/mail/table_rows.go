@@ -38,7 +38,7 @@ func (c *Pages) rowOfHeld(h quarantine.Held) *tableRow {
 		o.To[0].Weight.Least = policy.Quarantine
 	}
 	row := &tableRow{Message: MessageOf(o), Key: h.ID + " " + h.Rcpt, held: &h}
-	row.From, row.Author, row.To[0].Address = web.Plain(h.Sender), web.Plain(h.From), h.Rcpt
+	row.Name, row.From, row.Author, row.To[0].Address = h.Name, web.Plain(h.Sender), web.Plain(h.From), h.Rcpt
 	row.Reason, row.Phishing, row.MailingList = strings.TrimSuffix(h.Reason, "."), h.Phishing, h.MailingList
 	return row
 }
@@ -155,6 +155,11 @@ func (r *tableRow) IsHeld() bool {
 	return r.Held || slices.ContainsFunc(r.To, func(to recipient) bool { return to.Verdict == "held" || to.Verdict == "quarantined" })
 }
 
+// LacksSubject reports whether an empty Subject is the message's own. Else it was not kept, or has not arrived.
+func (r *tableRow) LacksSubject() bool {
+	return r.held != nil || hasFinding(r.outcome, "headers.no_subject")
+}
+
 // Word returns the row's verdict in English.
 func (r *tableRow) Word() string {
 	switch {
@@ -186,6 +191,9 @@ func (r *tableRow) explain(l *language.Language) string {
 	if _, rule := r.outcome.Would(); r.Would != "" { // the verdict is the forecast already
 		why = tracking.Sentence(explainVerdict(r.outcome, rule))
 	}
+	if r.released || r.held != nil && !r.IsHeld() {
+		why = "Released from quarantine."
+	}
 	var all []string
 	for _, s := range []struct {
 		applies bool
@@ -194,7 +202,7 @@ func (r *tableRow) explain(l *language.Language) string {
 		{r.Phishing, tracking.PhishingWarning},
 		{r.Outgoing != nil && !r.IsForwarded(), "Outgoing."},
 		{r.IsForwarded() && !r.isSentOn(), "Forwarded."},
-		{r.held != nil && r.held.IsStray(), "It came for an earlier holder of this address. No user sees it."},
+		{r.held != nil && r.held.IsStray(), "It was sent to a previous user of this address. No user sees it."},
 		{r.held != nil && r.held.Stopped, "Its sender seems to have stopped trying."},
 		{why != ".", why},
 	} {

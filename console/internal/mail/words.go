@@ -63,14 +63,6 @@ func (s *story) Headline() string {
 	return word
 }
 
-// Flow returns the class of the page's picture, which has a gate only if one has stopped the message.
-func (s *story) Flow() string {
-	if s.Ending == tracking.Delivered || s.Ending == tracking.Marked {
-		return "through"
-	}
-	return string(s.Ending)
-}
-
 // ServerReply returns the reply of a mail server, or "" if Sluice's vault or its mailbox for reports stood in for one.
 func (s *story) ServerReply() string {
 	if server := s.Outcome.Server; server == "vault" || server == "reports" {
