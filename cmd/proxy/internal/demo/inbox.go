@@ -34,7 +34,7 @@ type demoLetter struct {
 }
 
 // demoLink matches a link to the console, and the word before it, such as "Deliver: http://…".
-var demoLink = regexp.MustCompile(`(?:(\w+(?: and \w+)?): )?(http://(?:127\.0\.0\.1|localhost)[!-;=?-~]*)`)
+var demoLink = regexp.MustCompile(`(?:(\w+(?: \w+){0,2}): )?(http://(?:127\.0\.0\.1|localhost)[!-;=?-~]*)`)
 
 // readDemoLetter returns a new message as the inbox shows it.
 func readDemoLetter(message string) demoLetter {
