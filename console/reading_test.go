@@ -23,7 +23,7 @@ func TestReadingComesBeforeTheButtons(t *testing.T) {
 	page := text(phone.get(w.link("Trip")))
 	wantBefore(page, "/quarantine/"+id, "Deliver to my inbox")
 	wantTexts(t, page, []string{"Payroll</bdi> <bdi>&lt;a@lure.test"}, lighthouse)
-	wantTexts(t, w.lastDigest()[1], []string{"/quarantine/" + id + `"`})
+	wantTexts(t, w.lastDigest()[1], []string{"/quarantine/" + id + "?rcpt="})
 	wantTexts(t, text(phone.get("/quarantine/"+id)), nil, "What it says")
 	wantBefore(text(w.as("user", ann).get("/quarantine/"+id)), "What it says", "Deliver to my inbox")
 	wantBefore(text(w.as("admin", "school").get("/quarantine?open="+url.QueryEscape(id+" "+ann))), "data-reads", "data-moves")

@@ -191,7 +191,7 @@ func (l *letter) makeRow(h shownRow, sealed string, p *Plan) row {
 		Review: l.URL + backend.Review.Path(sealed), Phishing: h.Phishing,
 	}
 	if h.IsStored() && p.To == "" { // another reader of the digest has no right to the text
-		r.Read = l.URL + "/quarantine/" + url.PathEscape(h.ID)
+		r.Read = l.URL + "/quarantine/" + url.PathEscape(h.ID) + "?rcpt=" + url.QueryEscape(h.Rcpt)
 	}
 	if h.copies > 0 {
 		r.Copies = l.Count("{n} more like it are held.", h.copies)
