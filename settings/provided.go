@@ -44,7 +44,7 @@ func checkNamedJSON(owner, name, value string) (string, string, error) {
 	if !plainName.MatchString(name) {
 		return "", "", invalid("name", "a name has up to 63 small letters, digits, dots, hyphens and underscores, and begins with a letter or digit")
 	}
-	if owner == policy.Everybody && name == ruleset.FileTypesKey { // a site without tenants has no other level for all
+	if owner == policy.Everybody && ruleset.AreEveryday(name) {
 		owner = ""
 	}
 	return name, value, checkJSON(owner, value)
@@ -121,6 +121,8 @@ func (r record) terms(owner string) []string {
 		return v.Terms
 	case r.kind == spoolNumber:
 		return []string{Spool}
+	case r.kind == keyNumber && string(r.name) == "greylist":
+		return []string{"greylist"}
 	case r.kind == keyNumber && string(r.name) == "copies":
 		return []string{"copies", "copies " + policy.DomainOf(owner)}
 	case r.kind == keyNumber && string(r.name) == "rules" && bytes.Contains(r.value, []byte(`"llm.`)):
@@ -132,7 +134,7 @@ func (r record) terms(owner string) []string {
 // Find yields the owners that have, or had, a record with a term, without reading all records. Tokens and clients
 // list their terms in their values, under "terms". A Spool has the term "spool". The Key copies has "copies", and
 // "copies " followed by its owner's domain. The Key rules has "llm" if it names a rule of that module.
-// The loop's body must not call Find or anything about claims.
+// The Key greylist has its name. The loop's body must not call Find or anything about claims.
 func (b *Book) Find(term string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		b.below.mu.RLock()

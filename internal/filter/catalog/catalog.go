@@ -144,6 +144,16 @@ var fixed = []Table{Session, Handshake, Spool}
 // ListFixed returns the rules that cannot be set under "rules".
 func ListFixed() Table { return slices.Concat(fixed...) }
 
+// ListIncoming returns the names of the rules that can be set for incoming mail, in any order.
+func ListIncoming() (names []string) {
+	for name, r := range byName {
+		if !r.IsFixed() && !r.IsIn(Outgoing, Leak, retired) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // ListByGravity returns the names of all rules of a gravity, sorted.
 func ListByGravity(g Gravity) (names []string) {
 	for name, r := range byName {

@@ -33,6 +33,9 @@ var Keys = []Key{
 
 // FindKey returns the key with a name, if an owner can have it. A mailbox's sensitivity is its user's, and no such key.
 func FindKey(owner, name string) (Key, bool) {
+	if _, _, is := ruleset.ParseRuleKey(name); is {
+		return Key{Name: name}, true
+	}
 	i := slices.IndexFunc(Keys, func(k Key) bool { return k.Name == name })
 	isTenant := strings.HasPrefix(owner, policy.TenantOwner)
 	if i < 0 || Keys[i].TenantsOnly && !isTenant || name == "sensitivity" && !isTenant && strings.Contains(owner, "@") {

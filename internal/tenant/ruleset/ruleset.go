@@ -103,4 +103,7 @@ type FileChoice struct {
 type Written struct {
 	FileTypes  *FileTypes          // nil: as at the level above
 	Exceptions map[string][]string // the rules, by sender
+	Level      policy.Level        // its maps and slices must not be changed
+	// HasDefaultThresholds is true if those in Level are the program's, as the file names none.
+	HasDefaultThresholds bool
 }

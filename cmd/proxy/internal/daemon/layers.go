@@ -11,7 +11,7 @@ import (
 )
 
 // describeLayers returns the defences that need a setting, and whether each has it.
-func describeLayers(l site.Config, learner *learning.Learner) []console.Layer {
+func describeLayers(l site.Config, learner *learning.Learner, greylists bool) []console.Layer {
 	scans := slices.ContainsFunc(l.Antivirus.Engines, func(e config.Engine) bool {
 		return e.Type == string(antivirus.TypeClamd) || e.Type == string(antivirus.TypeICAP)
 	})
@@ -41,7 +41,7 @@ func describeLayers(l site.Config, learner *learning.Learner) []console.Layer {
 			Setting: `antivirus: {engines: [{name: clamav, address: "unix:/run/clamav/clamd.ctl"}]}`, Page: "docs/scanners.md",
 		},
 		{
-			Name: "greylisting", Title: "Greylisting", On: l.Greylists(),
+			Name: "greylisting", Title: "Greylisting", On: greylists,
 			How:     "Doubtful mail of new senders is accepted at once. Let it wait for a second attempt.",
 			Setting: "greylist: doubt", Page: "docs/checks.md#greylisting",
 		},

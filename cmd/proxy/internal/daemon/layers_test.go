@@ -21,7 +21,7 @@ func listLayersOn(t *testing.T, settings string) (names []string) {
 			t.Errorf("%s: %v", settings, p)
 		}
 	}
-	for _, l := range describeLayers(site.Config{Loaded: conf}, nil) {
+	for _, l := range describeLayers(site.Config{Loaded: conf}, nil, conf.Greylists()) {
 		if l.On {
 			names = append(names, l.Name)
 		}
@@ -31,7 +31,7 @@ func listLayersOn(t *testing.T, settings string) (names []string) {
 
 func TestEachLayerSaysHowToTurnItOn(t *testing.T) {
 	conf, _ := assemble.Load(goodConfig(t, ""))
-	layers := describeLayers(site.Config{Loaded: conf}, nil)
+	layers := describeLayers(site.Config{Loaded: conf}, nil, conf.Greylists())
 	if len(layers) != 7 {
 		t.Fatalf("%+v", layers)
 	}

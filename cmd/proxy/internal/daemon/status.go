@@ -152,7 +152,7 @@ func (s *statusPage) answerStatus(ctx context.Context, body []byte) []byte {
 // gatherStatus returns the reports of all pods as one.
 func (s *statusPage) gatherStatus(ctx context.Context) console.Status {
 	all := s.gather(ctx, nil)
-	all.Restart, all.Layers = describeLoss(s.site.Config()), describeLayers(s.site.Config(), s.learner)
+	all.Restart, all.Layers = describeLoss(s.site.Config()), describeLayers(s.site.Config(), s.learner, s.site.Greylists())
 	all.Layers = append(all.Layers, describeMoves(s.pod))
 	all.Layers = append(all.Layers, describeSecondFactor(s.site)...)
 	all.Layers = append(all.Layers, describeSTARTTLS(s.site.Config())...)

@@ -98,10 +98,7 @@ func findModelSetting(in *policy.Snapshot, owner string) (tenant string, isOff b
 
 // addLLM exports that the model is turned off. The other rules, and what else is set for these, stay.
 func (e *exporter) addLLM(l *exportedLevel, _ []settings.Record) {
-	if _, isReplaced := l.changed["rules"]; !isReplaced {
-		l.changed["rules"] = l.file["rules"]
-	}
 	for _, rule := range catalog.AdverseAnswers {
-		l.changed.below("rules").below(rule)["off"] = true
+		l.editRule(rule)["off"] = true
 	}
 }

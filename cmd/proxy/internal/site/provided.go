@@ -1,8 +1,10 @@
 package site
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -14,6 +16,7 @@ import (
 	"sluice/config"
 	"sluice/internal/outgoing/signing"
 	"sluice/internal/tenant/provision"
+	"sluice/internal/tenant/ruleset"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/settings"
@@ -68,7 +71,7 @@ func (s *Site) withProvided(t *config.Tenant) *config.Tenant {
 type providedFile struct{ *Site }
 
 func (f providedFile) CheckKey(name string, value []byte) ([]string, error) {
-	_, found := f.conf().ReadGiven(name, value)
+	_, found := f.conf().ReadGiven(expandRuleKey(name, value))
 	warnings, err := splitGiven(found, name)
 	if err != nil {
 		return nil, err
@@ -140,7 +143,11 @@ func newKeyReader() keyReader {
 func (r keyReader) read(key, value string) config.Given {
 	given, is := r.known.Get([2]string{key, value})
 	if !is {
-		given = config.ReadChecked(key, []byte(value), r.modules)
+		name, text := expandRuleKey(key, []byte(value))
+		given = config.ReadChecked(name, text, r.modules)
+		if name != key && given.Edit != nil {
+			given.Edit = mergeRules(given.Edit)
+		}
 		r.known.Add([2]string{key, value}, given)
 	}
 	return given
@@ -149,11 +156,50 @@ func (r keyReader) read(key, value string) config.Given {
 func (r keyReader) ReadKey(name, value string) func(*policy.Level) { return r.read(name, value).Edit }
 func (r keyReader) ReadSpool(value string) *policy.Spool           { return r.read(settings.Spool, value).Spool }
 
+// expandRuleKey returns a key for a part of one rule as the key "rules", and any other as it is.
+func expandRuleKey(name string, value []byte) (string, []byte) {
+	if rule, part, is := ruleset.ParseRuleKey(name); is {
+		return "rules", fmt.Appendf(nil, `{%q: {%q: %s}}`, rule, part, value)
+	}
+	return name, value
+}
+
+// mergeRules turns an edit that replaces a level's rules into one that lays its scores and actions over them.
+func mergeRules(replace func(*policy.Level)) func(*policy.Level) {
+	return func(level *policy.Level) {
+		all := map[string]policy.RuleSetting{}
+		maps.Copy(all, level.Rules) // the file's must not change
+		replace(level)
+		for name, set := range level.Rules {
+			r := all[name]
+			if r.Score = cmp.Or(set.Score, r.Score); set.Action != nil {
+				r.Action, r.Route = set.Action, "" // the route went with the former action
+			}
+			all[name] = r
+		}
+		level.Rules = all
+	}
+}
+
+// editRule returns what is exported for a rule, which begins as the level has it.
+func (l *exportedLevel) editRule(name string) section {
+	if _, isReplaced := l.changed["rules"]; !isReplaced {
+		l.changed["rules"] = l.file["rules"]
+	}
+	return l.changed.below("rules").below(name)
+}
+
 // addKeys exports keys that were set as the file has them.
 func (e *exporter) addKeys(l *exportedLevel, records []settings.Record) {
 	for _, r := range records {
 		var value any
 		_ = json.Unmarshal([]byte(r.Value), &value) // checked when it was saved, also for "${file:"
+		if rule, part, is := ruleset.ParseRuleKey(r.Name); is {
+			if l.editRule(rule)[part] = withWholeNumbers(value); part == "action" {
+				delete(l.editRule(rule), "route")
+			}
+			continue
+		}
 		if written, is := l.file["may"].(map[string]any); is && r.Name == "may" {
 			for key, rights := range value.(map[string]any) {
 				written[key] = rights

@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -18,13 +19,28 @@ func (s *Site) OwnLevel(owner string) *policy.Level {
 	return &policy.Level{}
 }
 
+// Greylists reports whether people have turned greylisting on somewhere, or the file has and they have not turned it off
+// for everybody.
+func (s *Site) Greylists() bool {
+	on := []policy.GreylistMode{policy.GreylistDoubt, policy.GreylistAll}
+	for _, owner := range append(slices.Collect(s.book.Find("greylist")), policy.Everybody) {
+		if slices.Contains(on, s.OwnLevel(owner).Greylist.Mode) {
+			return true
+		}
+	}
+	return s.conf().Greylists() && !slices.Contains(on, s.conf().Greylist.Mode)
+}
+
 // WrittenRules implements backend.OwnPolicy.
 func (s *Site) WrittenRules(owner string) (w ruleset.Written) {
 	c, _ := s.written(owner)
 	if c == nil {
 		return w
 	}
-	if own, _ := s.FilePolicy().Own(owner); own != nil && own.Attachments != nil {
+	if own, _ := s.FilePolicy().Own(owner); own != nil {
+		w.Level, w.HasDefaultThresholds = *own, owner == policy.Everybody && cmp.Or(c.Thresholds.Tag, c.Thresholds.Quarantine, c.Thresholds.Reject) == nil
+	}
+	if w.Level.Attachments != nil {
 		a := c.Attachments
 		w.FileTypes = &ruleset.FileTypes{Default: a.Default, Ban: ruleset.FileChoice(a.Ban), Allow: ruleset.FileChoice(a.Allow)}
 	}
