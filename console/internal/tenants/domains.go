@@ -125,7 +125,7 @@ func (c *Pages) changeDomain(q *web.Call) (any, error) {
 	case confirmed != page.Domain:
 		err = web.BadInput("domain", "This is not the domain. Nothing was removed.")
 	default:
-		change.Value, next = "", web.OwnerPath("/settings", policy.TenantOwner+page.Tenant)
+		change.Value, next = "", web.OwnerPath("/settings", policy.TenantOwner+page.Tenant)+"?section=domains"
 		err = c.gate.Save(q, []settings.Change{change})
 	}
 	if err != nil {

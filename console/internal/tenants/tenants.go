@@ -110,7 +110,7 @@ func (c *Pages) addTenant(q *web.Call) (any, error) {
 	if domains := c.setup.Tenant(name).Domains; len(domains) == 1 {
 		return web.Redirect(web.DomainPath(domains[0])), nil
 	}
-	return web.Redirect(web.OwnerPath("/settings", policy.TenantOwner+name)), nil
+	return web.Redirect(web.OwnerPath("/settings", policy.TenantOwner+name) + "?section=domains"), nil
 }
 
 // deleteTenant removes a tenant with its domains and all their records.

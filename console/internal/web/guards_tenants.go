@@ -226,7 +226,7 @@ func (c *Gate) checkProvidedPods(ctx context.Context, changes []settings.Change)
 	if slices.ContainsFunc(changes, provisions) || !slices.ContainsFunc(changes, func(c settings.Change) bool { return isProvided(c) && c.Value != "" }) {
 		return nil // permitProvision has asked, or need not
 	}
-	if !c.site.Provisions() { // only file types get here, which all versions apply
+	if !c.site.Provisions() { // only everyday keys get here, which add no tenant or domain
 		return nil
 	}
 	return c.checkProvider(ctx, changes)

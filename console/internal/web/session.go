@@ -241,7 +241,7 @@ func (c *Sessions) LanguageFor(r *http.Request, owner string) *language.Language
 
 // ForgetLanguage drops the browser's choice after somebody has saved his own, which it would hide.
 func (c *Sessions) ForgetLanguage(q *Call, owner string) {
-	if q.Form("setting") == "language" && owner == q.Who.Mailbox {
+	if owner == q.Who.Mailbox {
 		c.SetCookie(q.Writer, "language", "", 0)
 		q.Header.Del("Cookie") // for this page
 		q.URL.RawQuery = ""

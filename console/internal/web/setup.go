@@ -289,13 +289,11 @@ func (c *Setup) HasRule(name string, levels []string) bool {
 	})
 }
 
-// StoreFor is backend.Provisioned.Provided for some settings. File types need no provision.route.
+// StoreFor is backend.Provisioned.Provided for some settings. Everyday keys need no provision.route.
 func (c *Setup) StoreFor(names ...string) (_ provision.Store, ok bool) {
 	store, ok := c.site.Provided()
-	return store, ok || store.Book != nil && AreFileTypes(names)
+	return store, ok || store.Book != nil && ruleset.AreEveryday(names...)
 }
-
-func AreFileTypes(names []string) bool { return slices.Equal(names, []string{ruleset.FileTypesKey}) }
 
 // A plan has what one request adds. Its other changes are judged as if that existed.
 type plan struct {

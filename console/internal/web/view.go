@@ -294,15 +294,18 @@ func WordsFor(menu []MenuItem, value string) string {
 	return value
 }
 
+// TLSModes are the choices for TLS to mail servers.
+var TLSModes = []MenuItem{
+	{Words: "Not set here"}, {Value: "verify", Words: "Required, with a valid certificate"},
+	{Value: "may", Words: "If the server offers it"}, {Value: "none", Words: "Never"},
+}
+
 // TLSMenu returns the modes. That of the form is selected, or else the saved one.
 func (v *View) TLSMenu(saved string) []MenuItem {
 	if v.Call.PostForm.Has("tls") && v.Call.Form("do") != "reset" {
 		saved = v.Call.Form("tls")
 	}
-	return Choose([]MenuItem{
-		{Words: "Not set here"}, {Value: "verify", Words: "Required, with a valid certificate"},
-		{Value: "may", Words: "If the server offers it"}, {Value: "none", Words: "Never"},
-	}, saved)
+	return Choose(TLSModes, saved)
 }
 
 // A Field is the form field of a setting that is one text.
