@@ -34,7 +34,7 @@ var screens = []screen{
 	{"held-one", "user", "it@school.test", "HELD", ""},
 	{"lists", "user", "it@school.test", "/lists/school.test", ""},
 	{"lists-preview", "user", "it@school.test", "/lists/school.test", ".add .go"},
-	{"aliases-preview", "user", "it@school.test", "/settings/tenant:school", `[action="?import"] button`},
+	{"aliases-preview", "user", "it@school.test", "/settings/tenant:school?section=aliases", `[action="?import"] button`},
 	{"settings", "user", "it@school.test", "/settings/tenant:school", ""},
 	{"settings-try", "user", "it@school.test", "/settings/tenant:school", "[value=try]"},
 	{"rules", "operator", "", "/rules/tenant:school", ""},

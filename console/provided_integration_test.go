@@ -25,5 +25,5 @@ func TestAdvancedPageInChromium(t *testing.T) {
 	w.as("operator", "").want(200, `PATCH /settings/tenant:school {"copies": true, "outgoing": {"per_sender": "100/1h"}, "tokens": [{"name": "portal"}],
 		"clients": [{"name": "mail", "networks": ["192.0.2.0/28"], "renew": true}], "dkim": [{"domain": "school.test", "selector": "s1"}]}`)
 	w.setSite(lastingRecords{fakeProvided{p}, w.book.Book})
-	w.lookAt(t, []screen{{"advanced", "operator", "", "/settings/tenant:school/advanced", ""}}, func(scheme string, _ int64) bool { return scheme == "light" })
+	w.lookAt(t, []screen{{"advanced", "operator", "", "/settings/tenant:school/advanced", ""}, {"points", "operator", "", "/settings/tenant:school?section=points", ""}}, func(scheme string, _ int64) bool { return scheme == "light" })
 }

@@ -135,7 +135,7 @@ func TestProvidedAnswers(t *testing.T) {
 	for _, typed := range []string{"https://shop.test/mail", "112", `"https://shop.test/help"`} {
 		r := ops.press("/settings/tenant:shop/advanced", "setting", "contact", "value", typed)
 		ops.want(200, "GET /settings/tenant:shop", `"contact":"`+strings.Trim(typed, `"`)+`"`)
-		if !strings.Contains(text(r), ">"+strings.Trim(typed, `"`)+"</textarea>") {
+		if !strings.Contains(text(r), `name="contact" value="`+strings.Trim(typed, `"`)+`"`) {
 			t.Errorf("the field does not show %s as it is typed", typed)
 		}
 	}

@@ -129,7 +129,7 @@ user_rules: [{name: old, when: 'header("subject") matches "^old"', action: rejec
 		s.gone()
 		s.child = start(t, nil, "run", "--config", s.file)
 		s.await("ready")
-		s.awaitPage("/settings/tenant:", "/domains/new.test", true)
+		s.awaitPage("/settings/tenant:?section=domains", "/domains/new.test", true)
 	}
 	s.press("operator", "/domains/new.test", 200, "Settings", "do", "remove", "domain", "new.test")
 	s.send("550", "a@x.test", "ann@new.test", "", "")

@@ -38,8 +38,8 @@ func (c *Pages) importAliases(q *web.Call, owner string) (any, error) {
 			if err := save(); err != nil {
 				return nil, err
 			}
-			next := c.settingsOf(q.Who, owner)
-			next.Saved = c.gate.Saved(q, web.Note{Head: "Saved"})
+			next := c.openSection(q, owner, "aliases")
+			next.Saved = c.confirmSaved(q, owner)
 			return next, nil
 		}, err
 	})

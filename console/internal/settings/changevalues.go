@@ -67,6 +67,8 @@ func describeDigest(l *language.Language, fields map[string]any) string {
 	parts := []string{l.Text("no digest")}
 	if at, _ := fields["at"].([]any); len(at) > 0 {
 		parts = describeTree(l, "", at)
+	} else if fields["at"] == nil {
+		parts[0] = l.Text("at the usual times")
 	}
 	if zone, _ := fields["zone"].(string); zone != "" {
 		parts[0] += " (" + zone + ")"

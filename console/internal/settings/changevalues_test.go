@@ -15,7 +15,8 @@ func TestChangesInWords(t *testing.T) {
 	const file = "as in the configuration file"
 	for _, c := range []struct{ kind, before, after, want string }{
 		{settings.Digest, "", `{"at":["08:00","14:00"],"zone":"Europe/Berlin","to":"a@b.test"}`, file + " → 08:00, 14:00 (Europe/Berlin), to a@b.test"},
-		{settings.Digest, `{"at":null,"zone":"","to":""}`, `{"at":["08:00"],"full":true}`, "no digest → 08:00, with sure spam"},
+		{settings.Digest, `{"at":null,"zone":"","to":""}`, `{"at":["08:00"],"full":true}`, "at the usual times → 08:00, with sure spam"},
+		{settings.Digest, `{"at":[]}`, `{"at":["08:00"]}`, "no digest → 08:00"},
 		{settings.Key, `{"keep":"30d","on":true,"n":10000000}`, `{"keep":"7d","on":true,"n":10000000}`, "keep: 30d → keep: 7d"},
 		{settings.Key, `{"a":1}`, `{"a":1,"b":{"c":["x","y"],"d":[]}}`, "not set → b.c: x, y; b.d: none"},
 		{settings.Key, `[{"name":"staff","size":10000000}]`, "", "1.name: staff; 1.size: 10000000 → " + file},

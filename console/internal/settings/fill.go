@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,16 +16,16 @@ import (
 	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/textfile"
+	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/ui/brand"
 	"sluice/policy"
 	"sluice/settings"
 )
 
-// The settings page has a form for each setting. Its fields become the JSON that a program would
-// send, so that both are handled by the same code.
+// Each section has one form. Its changed fields become the JSON that a program would send, so that both are handled by
+// the same code. Up to 0.6.0 each setting had a form, which names it in the field "setting".
 
-// fillSettings saves one form of the page, or only tries its thresholds or servers.
 func (c *Pages) fillSettings(q *web.Call) (any, error) {
 	owner, err := c.rights.OwnerOf(q)
 	if err != nil {
@@ -36,153 +38,215 @@ func (c *Pages) fillSettings(q *web.Call) (any, error) {
 		return nil, err
 	}
 	name := q.Form("setting")
-	if !c.mayChange(q.Who, owner)[name] || name == "domains" { // a domain has its own page, which asks before it removes
+	if name != "" && !c.mayChange(q.Who, owner)[name] || name == "domains" { // a domain has its own page, which asks before it removes
 		return nil, web.ErrForbidden
 	}
-	value, err := c.filled(q, owner, name)
-	var compared *comparison
-	var done *web.Note
+	return c.saveSection(q, owner, cmp.Or(name, q.URL.Query().Get("section")))
+}
+
+// saveSection saves all changes in a form or none, or only tries its thresholds or servers.
+func (c *Pages) saveSection(q *web.Call, owner, section string) (any, error) {
+	page := c.openSection(q, owner, section)
+	in, err := c.readSection(q, page)
 	switch try := q.Form("do") == "try"; {
 	case err != nil:
-	case try && name == "thresholds":
-		var t policy.Thresholds
-		if err = read(name, value, &t); err == nil {
-			compared, err = c.compare(q, owner, t)
-		}
-	case try && name == "servers":
-		var servers []string
-		if err = read(name, value, &servers); err == nil {
-			err = c.gate.TryServers(routing.WithTLS(q.Context(), q.Form("tls")), q.Who, owner, servers, nil)
-		}
-		done = &web.Note{Head: "All of them answer, and accept mail for postmaster"}
+	case try && page.Section == "spam" && page.May["thresholds"]:
+		t := c.setup.Changed(owner).Thresholds
+		_ = json.Unmarshal(in["thresholds"], &t) // empty if none has changed
+		page.WhatIf, err = c.compare(q, owner, c.withThresholds(owner, t))
+	case try && page.Section == "domains" && q.Form("servers") == "":
+		err = web.BadInput("servers", "Enter the servers to test.")
+	case try && page.Section == "domains" && page.May["servers"]:
+		err = c.gate.TryServers(routing.WithTLS(q.Context(), q.Form("tls")), q.Who, owner, withPorts(imports.Words(q.Form("servers"))), nil)
+		page.Saved = &web.Note{Head: "All of them answer, and accept mail for postmaster"}
+	case try, len(in) == 0 && len(page.Fields()) == 0:
+		err = web.ErrForbidden
 	default:
-		in := map[string]json.RawMessage{name: value}
-		if name == "servers" && q.PostForm.Has("tls") {
-			c.addFilledTLS(q, owner, in)
+		if err = c.patch(q, owner, in); err != nil {
+			break
 		}
-		err = c.patch(q, owner, in)
-		done = c.gate.Saved(q, web.Note{Head: "Saved"})
+		page = c.openSection(q, owner, section)
+		if page.Saved = c.confirmSaved(q, owner); in["language"] != nil {
+			c.sessions.ForgetLanguage(q, owner)
+		}
 	}
-	wrong, mendable := errors.AsType[*web.Failure](err)
-	if err != nil && !mendable {
+	if wrong, mendable := errors.AsType[*web.Failure](err); mendable {
+		page.showError(wrong)
+	} else if err != nil {
 		return nil, err
-	}
-	page := c.settingsOf(q.Who, owner)
-	page.WhatIf, page.Wrong = compared, wrong
-	if name == "thresholds" && (err != nil || compared != nil) {
-		page.Typed = typedThresholds(q, page.Now.Thresholds)
-	}
-	if err == nil {
-		page.Saved = done
-		c.sessions.ForgetLanguage(q, owner)
 	}
 	return page, err
 }
 
-// filled returns a setting's form as JSON, or null to reset it to the configuration file's value.
-func (c *Pages) filled(q *web.Call, owner, name string) (json.RawMessage, error) {
-	var v any
-	var err error
-	switch text := q.Form(name); {
-	case q.Form("do") == "reset":
-		return json.RawMessage("null"), nil
-	case name == "thresholds":
-		return c.filledThresholds(q, owner)
-	case name == "digest":
-		v, err = c.filledDigest(q, owner)
-	case name == "brand":
-		v = c.filledBrand(q, owner)
-	case name == "aliases":
-		v, err = c.readAliases(q.PostForm.Get(name))
-	case name == "admins", name == "helpdesk":
-		v, err = imports.ReadField(name, text)
-	case name == "servers":
-		v = withPorts(imports.Words(text))
-	default:
-		v = text
+func (c *Pages) confirmSaved(q *web.Call, owner string) *web.Note {
+	return c.gate.Saved(q, web.Note{Head: "Saved for " + c.setup.NameOwner(owner)})
+}
+
+// showError puts an error beside its field, or else above the form.
+func (p *SettingsPage) showError(wrong *web.Failure) {
+	all := p.Fields()
+	i := slices.IndexFunc(all, func(f *field) bool { return wrong.Field == f.Name || wrong.Field == f.setting+"."+f.Name })
+	if i < 0 {
+		i = slices.IndexFunc(all, func(f *field) bool { return strings.HasPrefix(wrong.Field, f.setting) })
 	}
-	if err != nil {
+	if p.Saved, p.Wrong = nil, wrong; i >= 0 {
+		all[i].Wrong, p.Wrong = wrong.Text, &web.Failure{Field: all[i].Name}
+	}
+}
+
+// edits has the changed fields of one setting, by name. Nil: reset.
+type edits map[string]*string
+
+// readSection returns the JSON of the settings that a form changes. It puts what was typed into the page's fields.
+func (c *Pages) readSection(q *web.Call, page *SettingsPage) (map[string]json.RawMessage, error) {
+	all, known := map[string]edits{}, map[string]bool{}
+	for _, f := range page.Fields() {
+		if known["was."+f.Name] = true; q.PostForm.Has(f.Name) {
+			if f.Value = readTyped(q, f.Name); q.PostForm.Has("was." + f.Name) {
+				f.Was = readTyped(q, "was."+f.Name)
+			}
+		}
+		if f.IsReset = slices.Contains(q.PostForm["reset"], f.Name); !f.IsReset && f.Value == f.Was {
+			continue
+		}
+		if all[f.setting] == nil {
+			all[f.setting] = edits{}
+		}
+		if all[f.setting][f.Name] = &f.Value; f.IsReset {
+			all[f.setting][f.Name] = nil
+		}
+	}
+	for was := range q.PostForm {
+		if name, is := strings.CutPrefix(was, "was."); is && !known[was] && (readTyped(q, name) != readTyped(q, was) || slices.Contains(q.PostForm["reset"], name)) {
+			return nil, web.ErrForbidden // the right has ended since the page was opened
+		}
+	}
+	if q.Form("setting") != "" {
+		all = readSingleSetting(q, page)
+	}
+	in := map[string]json.RawMessage{}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		value, err := c.filled(page, name, all[name])
+		if err != nil {
+			return nil, err
+		}
+		in[name], _ = json.Marshal(value) // texts, finite numbers and checked JSON always can be
+	}
+	return in, nil
+}
+
+// readTyped returns a field. A checkbox or a file may be followed by a hidden field that counts in its absence.
+func readTyped(q *web.Call, name string) string {
+	return strings.ReplaceAll(strings.TrimSpace(cmp.Or(q.PostForm[name]...)), "\r\n", "\n")
+}
+
+// readSingleSetting returns the edits of a form that names its setting, and does not say what it has shown.
+func readSingleSetting(q *web.Call, page *SettingsPage) map[string]edits {
+	name := q.Form("setting")
+	e := edits{name: new(q.PostForm.Get(name))}
+	for field := range q.PostForm {
+		if field != "aliases" && (field != "brand.logo" || q.Form(field)+q.Form("no_logo") != "") { // errors in aliases count lines
+			e[field] = new(q.Form(field))
+		}
+	}
+	if q.Form("do") == "reset" {
+		e = nil
+	}
+	all := map[string]edits{name: e}
+	if name == "servers" && q.PostForm.Has("tls") {
+		if all["tls"] = e; e != nil && q.Form("tls") != page.Set.TLS && slices.Equal(withPorts(imports.Words(q.Form(name))), page.Now.Servers) {
+			delete(all, name) // they go on following the configuration file
+		}
+	}
+	return all
+}
+
+// filled returns the value of a setting after some edits, or nil to reset it.
+func (c *Pages) filled(page *SettingsPage, name string, e edits) (any, error) {
+	_, isKey := provision.FindKey(page.Owner, name)
+	switch text := e[name]; {
+	case e == nil:
+		return nil, nil
+	case name == "thresholds":
+		return filledThresholds(page.Now.Thresholds, e)
+	case name == "digest":
+		return filledDigest(page, e)
+	case name == "brand":
+		return filledBrand(e), nil
+	case text == nil, *text == "" && (name == "tls" || name == "llm"):
+		return nil, nil
+	case isKey:
+		return c.filledKey(page.Owner, name, *text)
+	case name == "aliases":
+		return c.readAliases(*text)
+	case name == "admins", name == "helpdesk":
+		return imports.ReadField(name, *text)
+	case name == "servers":
+		return imports.Words(*text), nil
+	}
+	return e[name], nil
+}
+
+// filledDigest returns the setting digest. Its record replaces all that the configuration file has at this level, so
+// it repeats those parts. The others go on following the levels above.
+func filledDigest(page *SettingsPage, e edits) (_ any, err error) {
+	file := cmp.Or(page.File.Digest, &settings.Digests{})
+	d, now := *cmp.Or(page.Set.Digest, file), page.Now.Digest
+	if text, is := e["digest"]; is && text == nil {
+		d.At = file.At
+	} else if is && (!strings.HasPrefix(page.Owner, policy.TenantOwner) || !slices.Equal(imports.Words(*text), now.At)) {
+		d.At = append([]string{}, imports.Words(*text)...)
+	}
+	if text, is := e["zone"]; is && (text == nil || *text == "") {
+		d.Zone = file.Zone
+	} else if is && *text != cmp.Or(now.Zone, "UTC") {
+		d.Zone = strings.ReplaceAll(textfile.Clean(*text), " ", "_")
+		if _, err := time.LoadLocation(d.Zone); err != nil || d.Zone == "Local" { // which each pod would read as its own
+			return nil, web.BadInput("zone", "There is no such time zone. Write one like Europe/Berlin, with its capitals.")
+		}
+	}
+	if text, is := e["full"]; is && text == nil {
+		d.Full = file.Full
+	} else if is && (*text == "true") != (now.Full != nil && *now.Full) {
+		d.Full = new(*text == "true")
+	}
+	if text, is := e["to"]; is {
+		d.To, err = imports.ReadOneAddress("digest.to", *cmp.Or(text, &file.To), "A digest goes to one address.")
+	}
+	if maps.Equal(formatDigest(&d), formatDigest(file)) {
 		return nil, err
 	}
-	return json.Marshal(v)
-}
-
-// filledDigest returns the form of the setting digest, which has the time zone too. Its record replaces all that the
-// configuration file has at this level. What the form leaves as it was goes on following the levels above.
-func (c *Pages) filledDigest(q *web.Call, owner string) (d settings.Digests, err error) {
-	none := &settings.Digests{}
-	now, own, file := c.setup.InForce(owner).Digest, cmp.Or(c.setup.At(owner).Digest, none), cmp.Or(c.Site.File(owner).Digest, none)
-	d.At, d.Zone = imports.Words(q.Form("digest")), own.Zone
-	if zone := strings.ReplaceAll(textfile.Clean(q.Form("zone")), " ", "_"); q.PostForm.Has("zone") && zone != cmp.Or(now.Zone, "UTC") {
-		if _, err := time.LoadLocation(zone); err != nil || zone == "Local" { // which each pod would read as its own
-			return d, web.BadInput("zone", "There is no such time zone. Write one like Europe/Berlin, with its capitals.")
-		}
-		d.Zone = cmp.Or(zone, file.Zone)
-	}
-	if strings.HasPrefix(owner, policy.TenantOwner) && slices.Equal(d.At, now.At) {
-		d.At = own.At
-	}
-	d.Full = own.Full
-	if full := q.Form("full") == "true"; q.PostForm.Has("full") && full != isFull(now) {
-		d.Full = &full
-	}
-	d.To, err = imports.ReadOneAddress("digest", q.Form("to"), "A digest goes to one address.")
 	return d, err
-}
-
-func isFull(d *settings.Digests) bool { return d.Full != nil && *d.Full }
-
-// addFilledTLS adds the mode in the form of the servers. If only the mode was changed, the servers go on following the
-// configuration file.
-func (c *Pages) addFilledTLS(q *web.Call, owner string, in map[string]json.RawMessage) {
-	in["tls"] = json.RawMessage("null")
-	if q.Form("do") == "reset" {
-		return
-	}
-	if mode := q.Form("tls"); mode != "" {
-		in["tls"], _ = json.Marshal(mode) // texts always can be
-	}
-	if q.Form("tls") != c.setup.Changed(owner).TLS && slices.Equal(withPorts(imports.Words(q.Form("servers"))), c.setup.InForce(owner).Servers) {
-		delete(in, "servers")
-	}
 }
 
 // thresholdNames are the thresholds on the page, in ascending order.
 var thresholdNames = []string{"tag", "quarantine", "reject"}
 
-// typedPoints returns the number in a threshold's field. Some people write a decimal comma.
-func typedPoints(q *web.Call, name string) (float64, error) {
-	return strconv.ParseFloat(strings.Replace(q.Form(name), ",", ".", 1), 64)
+// parsePoints returns the number in a field. Some people write a decimal comma.
+func parsePoints(field, text string) (float64, error) {
+	points, err := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
+	if err != nil || math.IsNaN(points) || math.IsInf(points, 0) {
+		return 0, web.BadInput(field, "This is not a number.")
+	}
+	return points, nil
 }
 
 // filledThresholds returns only those thresholds of the form that differ from the ones in force, so
 // that the others still follow the levels above. An empty field resets its threshold.
-func (c *Pages) filledThresholds(q *web.Call, owner string) (json.RawMessage, error) {
-	now, out := c.setup.InForce(owner).Thresholds, map[string]*float64{}
+func filledThresholds(now policy.Thresholds, e edits) (any, error) {
+	out := map[string]*float64{}
 	for _, name := range thresholdNames {
-		if q.Form(name) == "" {
-			out[name] = nil
+		if text, is := e[name]; !is {
 			continue
-		}
-		points, err := typedPoints(q, name)
-		if err != nil {
-			return nil, web.BadInput("thresholds."+name, "This is not a number.")
-		}
-		if set := *now.Named(name); set == nil && points != 0 || set != nil && *set != points {
+		} else if text == nil || *text == "" {
+			out[name] = nil
+		} else if points, err := parsePoints("thresholds."+name, *text); err != nil {
+			return nil, err
+		} else if points != *cmp.Or(*now.Named(name), new(0.0)) {
 			out[name] = &points
 		}
 	}
-	return json.Marshal(out)
-}
-
-// typedThresholds returns t with the numbers typed into the form, to show them again.
-func typedThresholds(q *web.Call, t policy.Thresholds) policy.Thresholds {
-	for _, name := range thresholdNames {
-		if points, err := typedPoints(q, name); err == nil {
-			*t.Named(name) = &points
-		}
-	}
-	return t
+	return out, nil
 }
 
 // readUpload reads a form with a file into PostForm, in memory. A file becomes a data: URL.
@@ -210,17 +274,12 @@ func readUpload(q *web.Call) error {
 	}
 }
 
-// filledBrand returns the fields of the form that differ from what people have set. Without a file the logo stays.
-func (c *Pages) filledBrand(q *web.Call, owner string) map[string]string {
-	_, set := web.ChangedLook(c.Book, owner)
-	out := map[string]string{}
-	for name, was := range map[string]string{"name": set.Name, "colour": set.Colour} {
-		if typed := q.Form("brand." + name); typed != was {
-			out[name] = typed
+func filledBrand(e edits) edits {
+	out := edits{}
+	for name, text := range e {
+		if part, is := strings.CutPrefix(name, "brand."); is {
+			out[part] = text
 		}
-	}
-	if logo := q.Form("brand.logo"); logo != "" || q.Form("no_logo") != "" {
-		out["logo"] = logo
 	}
 	return out
 }

@@ -43,7 +43,7 @@ func (c *Pages) judgedBy(r *web.Rights) *Pages {
 //go:embed pages
 var pageFiles embed.FS
 
-var templates = web.NewTemplates(pageFiles, "banned")
+var templates = web.NewTemplates(pageFiles, "banned", "form", "advanced")
 
 // Subject returns the routes and the templates.
 func (c *Pages) Subject() web.Subject {
@@ -60,8 +60,8 @@ func (c *Pages) Subject() web.Subject {
 			{Method: "POST", Path: "/settings/{owner}", Serve: c.fillSettings, Least: web.User, Page: "settings"},
 			{Method: "PATCH", Path: "/settings/{owner}", Serve: c.patchSettings, Least: web.User, API: true},
 			{Method: "POST", Path: "/settings/{owner}/aliases", Serve: c.addAliases, Least: web.Admin, API: true},
-			{Method: "GET", Path: "/settings/{owner}/advanced", Serve: c.showAdvanced, Least: web.Admin, Page: "advanced"},
-			{Method: "POST", Path: "/settings/{owner}/advanced", Serve: c.changeAdvanced, Least: web.Admin, Page: "advanced"},
+			{Method: "GET", Path: "/settings/{owner}/advanced", Serve: c.showAdvanced, Least: web.Admin, Page: "settings"},
+			{Method: "POST", Path: "/settings/{owner}/advanced", Serve: c.changeAdvanced, Least: web.Admin, Page: "settings"},
 			{Method: "POST", Path: "/what-if", Serve: c.whatIf, Least: web.User, API: true},
 			{Method: "GET", Path: "/changes", Serve: c.listChanges, Least: web.User, Page: "changes", API: true},
 			{Method: "POST", Path: "/changes", Serve: c.undo, Least: web.User, Page: "changes"},

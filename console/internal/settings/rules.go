@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,9 +19,9 @@ import (
 
 // A rulesPage has an owner's rejected file types, exceptions, protected names and own rules.
 type rulesPage struct {
-	Owner  string
-	Owners []web.Choice
-	May    may // by the field setting of each form
+	Owner   string
+	Section string
+	May     may // by the field setting of each form
 
 	Files                    fileForm
 	Exceptions, Names, Rules []ruleRow
@@ -46,7 +47,7 @@ type ruleRow struct {
 // A fileForm has the file types in force.
 type fileForm struct {
 	ruleset.FileTypes
-	Source string // a sentence
+	Source string // as in a field
 	IsSet  bool   // by people, at this level
 }
 
@@ -85,8 +86,7 @@ func (c *Pages) showRules(q *web.Call) (any, error) {
 
 func (c *Pages) rulesOf(p *web.Person, owner string) *rulesPage {
 	c = c.judgedBy(c.rights.WithMemo())
-	page := &rulesPage{Owner: owner, Owners: c.rights.ChoicesWithGroups(p, owner), May: may{}, Files: c.findFileTypes(owner), Rule: ruleForm{IsNew: true, Action: "tag"}}
-	page.Owners = slices.DeleteFunc(page.Owners, func(o web.Choice) bool { return c.rights.Over(p, o.Owner) < web.Admin })
+	page := &rulesPage{Owner: owner, Section: "rules", May: may{}, Files: c.findFileTypes(owner), Rule: ruleForm{IsNew: true, Action: "tag"}}
 	for _, kind := range []string{ruleset.Rule, ruleset.Exception, ruleset.ProtectedName} {
 		page.May[kind] = c.rights.MaySet(p, owner, kind)
 	}
@@ -123,17 +123,17 @@ func (c *Pages) listRows(p *web.Person, owner, kind string, others map[string]ru
 
 // findFileTypes returns those of the most specific level that has any, as levels do not add up.
 func (c *Pages) findFileTypes(owner string) fileForm {
-	f := fileForm{FileTypes: ruleset.FileTypes{Default: true}}
+	f := fileForm{FileTypes: ruleset.FileTypes{Default: true}, Source: "Default"}
 	for _, level := range c.setup.Levels(owner) {
-		if written := c.site.WrittenRules(level).FileTypes; written != nil {
-			f = fileForm{FileTypes: *written, Source: "From the configuration file."}
+		if written := c.site.WrittenRules(level).FileTypes; written != nil && (level != policy.Everybody || !reflect.DeepEqual(*written, f.FileTypes)) {
+			f = fileForm{FileTypes: *written, Source: fromFile}
 		}
 		for _, r := range c.Book.Of(level, settings.Key) {
 			if r.Name == ruleset.FileTypesKey {
-				f = fileForm{FileTypes: ruleset.FileTypes{Default: true}, Source: "Changed here. The levels above no longer count.", IsSet: level == owner}
+				f = fileForm{FileTypes: ruleset.FileTypes{Default: true}, Source: "Set here", IsSet: level == owner}
 				_ = json.Unmarshal([]byte(r.Value), &f.FileTypes) // checked when it was saved
 				if !f.IsSet {
-					f.Source = "As at the level above."
+					f.Source = "Set for " + c.setup.NameOwner(level)
 				}
 			}
 		}

@@ -45,7 +45,7 @@ func (c *Pages) changeRules(q *web.Call) (any, error) {
 	page.Sent, page.Wrong = q.Form("setting"), wrong
 	switch {
 	case err == nil:
-		page.Saved, page.Warnings = c.gate.Saved(q, web.Note{Head: map[bool]string{false: "Saved", true: "Removed"}[change.Value == ""]}), q.Once.Warnings
+		page.Saved, page.Warnings = c.gate.Saved(q, web.Note{Head: map[bool]string{false: "Saved", true: "Removed"}[change.Value == ""] + " for " + c.setup.NameOwner(owner)}), q.Once.Warnings
 		latest := c.Book.Changes(settings.Filter{Owner: func(o string) bool { return o == owner }, Limit: 1})
 		if before != change.Value && len(latest) > 0 && latest[0].Kind == change.Kind && latest[0].Name == change.Name {
 			page.UndoTime = latest[0].Time

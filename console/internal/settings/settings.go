@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
 	"sluice/console/internal/imports"
@@ -38,17 +37,18 @@ type SettingsPage struct {
 	LLM *backend.ModelUse `json:"llm,omitempty"`
 	provision.Result
 
-	Owner  string            `json:"-"`
-	Owners []web.Choice      `json:"-"`
-	May    may               `json:"-"`
-	Saved  *web.Note         `json:"-"`
-	Wrong  *web.Failure      `json:"-"` // the error in what was typed
-	Typed  policy.Thresholds `json:"-"` // what the fields show
-	WhatIf *comparison       `json:"-"`
+	Owner   string       `json:"-"`
+	May     may          `json:"-"`
+	Saved   *web.Note    `json:"-"`
+	Wrong   *web.Failure `json:"-"` // the error in what was typed
+	Section string       `json:"-"`
+	Cards   []card       `json:"-"`
+	Next    string       `json:"-"` // where the next page of rules begins
+	WhatIf  *comparison  `json:"-"`
 }
 
 // IsTranslated reports whether the page is a user's. Else it is an admin's.
-func (p *SettingsPage) IsTranslated() bool { return web.IsMailbox(p.Owner) && !p.May["thresholds"] }
+func (p *SettingsPage) IsTranslated() bool { return isUsersPage(p.Owner, p.May) }
 
 // may has, by the name of each setting, whether somebody may change it.
 type may map[string]bool
@@ -98,14 +98,21 @@ func (c *Pages) showSettings(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.settingsOf(q.Who, owner), nil
+	if q.JSON {
+		return c.settingsOf(q.Who, owner), nil
+	}
+	name := q.URL.Query().Get("section")
+	if name == "rules" || name == "advanced" { // their forms go to paths of their own
+		return web.Redirect(section{Name: name}.Path(owner)), nil
+	}
+	return c.openSection(q, owner, name), nil
 }
 
 func (c *Pages) settingsOf(p *web.Person, owner string) *SettingsPage {
 	c = c.judgedBy(c.rights.WithMemo())
 	page := &SettingsPage{
 		Now: c.setup.InForce(owner), File: c.Site.File(owner), Set: c.setup.Changed(owner),
-		Owner: owner, Owners: c.rights.ChoicesWithGroups(p, owner), May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
+		Owner: owner, May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
 	}
 	c.addIssuer(page, p)
 	c.addSecondFactor(page, p)
@@ -113,7 +120,6 @@ func (c *Pages) settingsOf(p *web.Person, owner string) *SettingsPage {
 		page.Now.Domains = c.setup.Tenant(name).Domains
 	}
 	page.Now.TLS = c.setup.FindTLS(owner)
-	page.Typed = page.Now.Thresholds
 	c.addListSettings(page, p)
 	c.addBanned(page, p)
 	c.addModelUse(page, p)
@@ -203,11 +209,7 @@ func (c *Pages) changeThresholds(owner string, raw json.RawMessage) (all []setti
 			return nil, web.BadInput("thresholds."+name, noSetting)
 		}
 		*t = in[name]
-		value := ""
-		if in[name] != nil {
-			value = strconv.FormatFloat(*in[name], 'f', -1, 64)
-		}
-		all = append(all, settings.Change{Owner: owner, Kind: settings.Threshold, Name: name, Value: value})
+		all = append(all, settings.Change{Owner: owner, Kind: settings.Threshold, Name: name, Value: formatPoints(in[name])})
 	}
 	return all, inOrder(c.withThresholds(owner, next))
 }
@@ -338,6 +340,7 @@ func FieldOf(change settings.Change) string {
 func (c *Pages) addSecondFactor(page *SettingsPage, p *web.Person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	if !is || c.site.Factors() == nil {
+		page.May[factor.Setting] = false
 		return
 	}
 	page.Now.SecondFactor = factor.Optional

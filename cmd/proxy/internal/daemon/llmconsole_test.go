@@ -147,7 +147,7 @@ func TestOverviewCountsTheModel(t *testing.T) {
 
 func TestAdminTurnsTheModelOff(t *testing.T) {
 	s := startModelSite(t, "may: {admins: [settings]}")
-	const page, turnOff, turnOn = "/settings/tenant:school", "Turn it off", "Turn it on again"
+	const page, turnOff, turnOn = "/settings/tenant:school", `<option value="off">Off</option></select>`, `<option value="">On<`
 	s.edit("{name: school, ", "{name: school, rules: {llm.spam: {score: 1}, links.lone: {score: 2}}, ")
 	s.admin().see("GET "+page, "<b>On.</b>", "tiny", "the beginning of the text", turnOff, "!127.0.0.1")
 	s.operator().see("GET "+page, strings.TrimSuffix(s.model.URL, "/v1"))
@@ -184,8 +184,8 @@ func TestSettingsTellWhereTheModelIsOn(t *testing.T) {
 		on   = "rules: {llm.fraud: {off: false}}"
 	)
 	s := startModelSite(t, off)
-	s.admin().see("GET "+page, "<b>Off.</b> The operator has turned it off", "!Turn it o")
-	s.admin().see("POST "+page+" setting=llm&llm=off", "whatever you choose", "!Turn it o")
+	s.admin().see("GET "+page, "<b>Off.</b> The operator has turned it off", `!name="llm"`)
+	s.admin().see("POST "+page+" setting=llm&llm=off", "whatever you choose", "!>On<")
 	s.admin().want(200, "PATCH "+page+` {"llm": null}`)
 	s.wantAsked(false, annAtSchool)
 
