@@ -50,6 +50,7 @@ func (n *internet) publish(records ...string) {
 	records = append(records,
 		"example.test. MX 10 mx.example.test.", "mx.example.test. A 192.0.2.1",
 		"far.test. MX 10 mx.far.test.", "mx.far.test. A 192.0.2.2", "smtp.provider.test. A 192.0.2.2",
+		"2.0.0.127.bl.spamcop.net. A 127.0.0.2",
 		"2.0.0.127.zen.spamhaus.org. A 127.0.0.2", "test.dbl.spamhaus.org. A 127.0.1.2", "offers.test.dbl.spamhaus.org. A 127.0.1.2")
 	for i := 1; i <= maxSenders; i++ {
 		for _, record := range []string{

@@ -58,18 +58,15 @@ func liveWithDefaults(t *testing.T) {
 // liveWithRecommendations has a store, DNS lists, clamd, a certificate by ACME, and Junk filing and learning in Dovecot.
 func liveWithRecommendations(t *testing.T) {
 	d := newDebian(t, reachFar, "SLUICE_ACME__DIRECTORY="+authorityURL, "SLUICE_ACME__CA="+authorityFile)
-	// clamd's unit wants these two names, and would take minutes to load the real ones.
-	d.write("/var/lib/clamav/test.ndb", fmt.Sprintf("Sluice.Test.Mark:0:*:%x\n", virusMark))
-	d.write("/var/lib/clamav/main.inc/empty", "")
-	d.write("/var/lib/clamav/daily.inc/empty", "")
 	w := beginWeek(t, d, nil, `printf 'ann.lee: ann\ninfo: ann, cleo\n' >> /etc/aliases; newaliases`)
 	w.run(w.manual.install)
 	w.wantRefusal(w.manual.plan, "DNS does not answer", "/etc/resolv.conf")
 	w.internet, w.hasVault = startInternet(t), true
 	roots := startAuthority(t)
-	await(t, "clamd", func() bool { return strings.Contains(w.run("cat /var/log/clamav/clamav.log || :"), "Self checking") })
+	w.want(string(must(os.ReadFile("../README.md"))), strings.TrimSpace(w.manual.plan), strings.TrimSpace(w.manual.apply))
 
-	out := w.answer("script -qec '"+w.manual.plan+"' /dev/null", "ann@example.test\nmail\nyes\nno\nyes\nyes\nyes\nyes\n") // at a terminal
+	// At a terminal. Enter is no answer about the store, and takes Dovecot.
+	out := w.answer("script -qec '"+w.manual.plan+"' /dev/null", "ann@example.test\n\nmail\nyes\nno\nyes\nyes\nyes\n\n")
 	t.Log(out)
 	w.want(out, "/etc/dovecot/sluice/junk.sieve")
 	w.want(strings.ReplaceAll(out, "'", ""), strings.Split(strings.ReplaceAll(w.manual.move, "'", ""), "\n")...)
@@ -84,10 +81,11 @@ func liveWithRecommendations(t *testing.T) {
 	w.want(out, strings.Split(regexp.MustCompile(`.* \|\| `).ReplaceAllString(w.manual.relay, ""), "\n")...) // setup knows the condition
 	const button = "Switch protection on"
 	w.want(report, "TAKEN AS")
-	w.want(out, button)
+	w.want(out, button, "outlive a restart")
 	w.awaitLog("certificate from ACME in use", 1)
 	w.want(w.takeOver(out, newBrowser(t, roots)), button+"</button>")
 	w.awaitExamples()
+	w.addScanners(findCommands(t, report, "To add it then"))
 
 	virus := letter{to: "ann", text: virusMark}
 	listed := letter{to: "ann", header: "X-Test: bad\n", text: "See https://offers.test/today"} // without the DNS list it is quarantined
@@ -140,6 +138,23 @@ func liveWithRecommendations(t *testing.T) {
 	w.run(w.manual.back)
 	w.checkPostfixIsBack()
 	w.deleteRest(w.run("apt purge sluice"))
+}
+
+// addScanners adds clamd by setup's commands, and a DNS list by the manual's, to a file that takeOver has edited.
+func (w *week) addScanners(commands string) {
+	w.t.Helper()
+	w.wantRefusal(commands, "clamd does not answer") // it has no signatures yet
+	// clamd's unit wants these two names, and would take minutes to load the real ones.
+	w.run(fmt.Sprintf(`cp /etc/sluice/sluice.yaml edited; umask 022; cd /var/lib/clamav; mkdir main.inc daily.inc
+		echo 'Sluice.Test.Mark:0:*:%x' > test.ndb; systemctl start clamav-daemon`, virusMark))
+	await(w.t, "clamd", func() bool { return strings.Contains(w.run("cat /var/log/clamav/clamav.log || :"), "Self checking") })
+	out, _ := w.try("chgrp clamav /run/clamav/clamd.ctl; chmod 660 /run/clamav/clamd.ctl\n"+commands, "") // as on Fedora
+	w.run(findCommands(w.t, out, "not in the group"))
+	w.want(w.run(commands), "in force now")
+	w.want(w.run(readBlocks(w.t, "install.md", "## Add ClamAV or DNS lists")[0]), "Nothing to add", "{preset: spamcop}", "in force now")
+	if diff := w.run("! diff edited /etc/sluice/sluice.yaml"); strings.Contains(diff, "\n<") {
+		w.t.Error("lines of the file are lost:\n", diff)
+	}
 }
 
 // liveWithSmartHost sets up in one command, with a store, learns only afterwards, and needs its backup.

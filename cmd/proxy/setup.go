@@ -17,7 +17,7 @@ import (
 type setupFlags struct {
 	Domains   []string `arg:"" optional:"" name:"domain" help:"The domains that you receive mail for. With --apply and without one: those of the last plan."`
 	Operator  string   `help:"The administrator's mailbox. Default: postmaster at the first domain." placeholder:"ADDRESS"`
-	Store     string   `help:"What may be stored, sealed: mail, settings or nothing. Default: nothing." placeholder:"WHAT"`
+	Store     string   `help:"What may be stored, encrypted: mail, settings or nothing. Default: nothing." placeholder:"WHAT"`
 	DNSLists  string   `name:"dns-lists" help:"You meet the terms of Spamhaus and DNSWL, and want their lists." placeholder:"yes|no"`
 	MoreLists string   `name:"more-dns-lists" help:"You meet the terms of SURBL, URIBL and SpamCop, and want their lists. Default: no." placeholder:"yes|no"`
 	LinkLists string   `help:"Fetch the phishing links of Phishing.Database, which has stopped its updates. Default: no." placeholder:"yes|no"`
@@ -42,15 +42,15 @@ type setupFlags struct {
 
 type setupCommand struct {
 	Answers setupFlags `embed:""`
-	Apply   bool       `help:"Write the files and start the service, as root. No file is overwritten, except to change the language model."`
+	Apply   bool       `help:"Write the files and start the service, as root. No file is overwritten, except to add scanners or DNS lists, or to change the language model."`
 	WayBack bool       `help:"Only print the commands that take Sluice out of this host's mail flow."`
 }
 
 // Help is printed below the flags.
 func (*setupCommand) Help() string {
-	return "Examples:\n\n  sluice setup example.test\n  sluice setup --apply\n  sluice setup --llm-url http://127.0.0.1:11434/v1 --llm-model NAME\n\n" +
-		"The first prints a plan and changes nothing. It asks what no flag has answered; at the end of input the defaults count, which agree to no terms. " +
-		"The last is for a host that is set up already: it plans a change of the language model alone."
+	return "Examples:\n\n  sluice setup example.test\n  sluice setup --apply\n  sluice setup --clamd=yes --more-dns-lists=yes\n  sluice setup --llm-url http://127.0.0.1:11434/v1 --llm-model NAME\n\n" +
+		"The first prints a plan and changes nothing. It asks what no flag has answered. The flags' defaults are for scripts, and agree to no terms. " +
+		"The last two plan a change on a host that is set up already. Your edits of its file stay."
 }
 
 // Validate is called by the parser.
@@ -58,7 +58,7 @@ func (c *setupCommand) Validate() error {
 	if c.WayBack && (c.Apply || len(c.Answers.Domains) > 0) {
 		return errors.New("--way-back only prints commands; leave out domains and --apply")
 	}
-	if len(c.Answers.Domains) == 0 && !c.Apply && !c.WayBack && !(*setup.Answers)(&c.Answers).HasLLM() {
+	if len(c.Answers.Domains) == 0 && !c.Apply && !c.WayBack && !(*setup.Answers)(&c.Answers).HasLLM() && !(*setup.Answers)(&c.Answers).HasAddition() {
 		return errors.New("name the domain that you receive mail for, such as example.test")
 	}
 	return (*setup.Answers)(&c.Answers).Check()
@@ -67,6 +67,11 @@ func (c *setupCommand) Validate() error {
 func (c *setupCommand) Run(a *app) error {
 	if c.WayBack {
 		return setup.PrintWayBack(a.ctx, setup.ThisHost(), a.stdout)
+	}
+	if addition := setup.NewAddition(setup.ThisHost(), setup.Answers(c.Answers), c.Apply); addition != nil {
+		ctx, stop := catchInterrupt(a.ctx)
+		defer stop()
+		return addition.Run(ctx, c.Apply, a.stdout)
 	}
 	switch change, err := setup.NewLLMChange(setup.ThisHost(), setup.Answers(c.Answers), c.Apply); {
 	case err != nil:

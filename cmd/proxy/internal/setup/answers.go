@@ -2,6 +2,7 @@ package setup
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -272,7 +273,7 @@ func readAnswers(file string) *Answers {
 	text, _ := os.ReadFile(file) // then it has none
 	for line := range strings.Lines(string(text)) {
 		var a Answers
-		if rest, found := strings.CutPrefix(line, answersMark); found && json.Unmarshal([]byte(rest), &a) == nil && (len(a.Domains) > 0 || a.HasLLM()) {
+		if rest, found := strings.CutPrefix(line, answersMark); found && json.Unmarshal([]byte(rest), &a) == nil && !a.isEmpty() {
 			return &a
 		}
 	}
@@ -300,19 +301,27 @@ func (a *Answers) recall(h *Host, files ...string) {
 	}
 }
 
+// recallChange lets a bare --apply stand for the last plan.
+func (a *Answers) recallChange(h *Host, toApply bool) {
+	if noted := readAnswers(h.path(answersFile)); toApply && noted != nil && a.isEmpty() {
+		*a = *noted
+	}
+}
+
 // A dialog asks the questions that no flag has answered.
 type dialog struct {
 	in      *bufio.Scanner
 	out     io.Writer
 	answers *Answers
 
-	isBrief  bool // no question is printed once the input has ended
-	hasAsked bool
+	isBrief    bool // no question is printed once the input has ended
+	hasAsked   bool
+	isTerminal bool
 }
 
-// ask fills an open answer. An empty line and the end of input both choose usual, which therefore never agrees to any terms.
-// If mustType is set, an empty line repeats the prompt.
-func (d *dialog) ask(answer *string, question, usual string, mustType bool) error {
+// ask fills an open answer. An empty line chooses usual, or repeats the prompt if there is none.
+// The end of a script's input chooses usual too; at a terminal it means "stop".
+func (d *dialog) ask(answer *string, question, usual string) error {
 	if *answer != "" {
 		return nil
 	}
@@ -321,7 +330,7 @@ func (d *dialog) ask(answer *string, question, usual string, mustType bool) erro
 	f := fields[slices.IndexFunc(fields, func(f field) bool { return f.value == answer })]
 	fmt.Fprintf(d.out, "\n%s\n", question)
 	prompt := fmt.Sprintf("--%s [%s]: ", f.flag, usual)
-	if mustType {
+	if usual == "" {
 		prompt = fmt.Sprintf("--%s (type an answer): ", f.flag)
 	}
 	for wrong := error(nil); ; {
@@ -335,15 +344,15 @@ func (d *dialog) ask(answer *string, question, usual string, mustType bool) erro
 		if err := d.in.Err(); err != nil {
 			return fmt.Errorf("read the answer for --%s: %w", f.flag, err)
 		}
+		if !more && d.isTerminal {
+			return fmt.Errorf("--%s has no answer. Nothing was changed", f.flag)
+		}
 		if !more && wrong != nil {
 			return fmt.Errorf("--%s: %w", f.flag, wrong)
 		}
-		text := strings.TrimSpace(d.in.Text())
-		if text == "" && more && mustType {
-			continue
-		}
+		text := cmp.Or(strings.TrimSpace(d.in.Text()), usual)
 		if text == "" {
-			text = usual
+			continue
 		}
 		if *answer, wrong = f.parse(text); wrong == nil {
 			return nil

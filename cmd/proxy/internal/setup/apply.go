@@ -49,6 +49,8 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 		fmt.Fprintf(out, "Learning from %s. If you end it, \"sluice learn\" does it again.\n", pattern)
 		fmt.Fprintf(&ofLearning, "\nLearning from %s:\n", pattern)
 		learning = p.Learn(ctx, folders, &ofLearning)
+		paragraphs := strings.Split(ofLearning.String(), "\n\n")
+		fmt.Fprintln(out, paragraphs[len(paragraphs)-1]) // the forecast, with its false positives
 	}
 	link, err := p.host.Run(context.WithoutCancel(ctx), nil, thisProgram, "console", "--config", p.host.path(ConfigFile)) // last, as it expires
 	if err != nil {

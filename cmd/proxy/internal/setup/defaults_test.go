@@ -260,16 +260,17 @@ func TestEnterDoesNotOverruleTheAdvice(t *testing.T) {
 	h.HasTerminal = true
 	h.installDovecot("")
 	h.write("/home/ann/Maildir/cur/1", "")
-	out := h.mustSetup(h.answers(), false, "\n\n\nmail\n")
-	if a := readAnswers(h.path(answersFile)); a.Store != storeMail || a.DNSLists != no {
-		t.Errorf("%+v", a)
+	const typed = "\n" + "\nmail\n" + "\nno\n" + "\nno\n" + "\n" + "\nyes\n" + "\nyes\n" + "\n" // Enter first, at each question
+	before, sofar := h.snapshot(), ""
+	for line := range strings.Lines(typed) { // Ctrl-D chooses nothing
+		_, err := h.setup(h.answers(), true, sofar)
+		wantWords(t, fmt.Sprint(err), "has no answer")
+		sofar += line
 	}
-	questions, _, _ := strings.Cut(out, "\nhost name")
-	for question := range strings.SplitSeq(questions, "\n\n") {
-		if strings.Contains(question, "Recommended") != strings.Contains(question, "(type an answer)") {
-			t.Error(question)
-		}
-	}
+	h.wantUnchanged(before)
+	h.mustSetup(h.answers(), false, typed)
+	wantWords(t, readAnswers(h.path(answersFile)).formatCommand(),
+		"--operator=postmaster@y.test --store=mail --dns-lists=no --more-dns-lists=no --link-lists=no --acme=no --learn=yes --subjects=yes --dovecot=yes")
 }
 
 func TestTimeZoneIsTheHosts(t *testing.T) {

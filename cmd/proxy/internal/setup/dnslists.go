@@ -14,6 +14,8 @@ import (
 // resolverCommands give a host a resolver that asks the lists itself. They are those of install.md.
 var resolverCommands = []string{"apt install unbound", "systemctl enable --now unbound"}
 
+var resolverSteps = strings.TrimRight(formatCommands(resolverCommands...), "\n")
+
 // moreListsTerms summarises the pages that it names.
 const moreListsTerms = `  SURBL     free below 1,000 users and 250,000 messages a day, but not in products or services that you charge for
             https://surbl.org/usage-policy
@@ -36,15 +38,15 @@ func (a *Answers) listPresets() (presets []string) {
 }
 
 // chooseLists returns the presets of the DNS lists whose terms are met, and notes what speaks for other answers.
-func (p *Plan) chooseLists(commands string) []string {
+func (p *Plan) chooseLists() []string {
 	a := &p.answers
 	presets := a.listPresets()
 	if len(presets) == 0 {
-		p.notef("Without DNS lists more spam gets through. Recommended, if you meet their terms (%s/checks.md#dns-lists): --dns-lists=yes. "+
-			"They refuse public resolvers, so run your own:\n%s", manual, commands)
+		p.notef("Without DNS lists more spam gets through. Recommended, if you meet their terms (%s/checks.md#dns-lists):\n    sluice setup --dns-lists=yes --apply\n"+
+			"They refuse public resolvers, so first run your own:\n%s", manual, resolverSteps)
 	}
 	if a.MoreLists == "" && !p.isWritten {
-		p.notef("Three more DNS lists stop further spam. Recommended, if you meet their terms: --more-dns-lists=yes.\n%s", moreListsTerms)
+		p.notef("Three more DNS lists stop further spam. Recommended, if you meet their terms:\n    sluice setup --more-dns-lists=yes --apply\n%s", moreListsTerms)
 	}
 	if a.LinkLists == yes {
 		p.notef("%s Choose another: %s/checks.md#link-lists.", linkListStopped, manual)
@@ -52,10 +54,9 @@ func (p *Plan) chooseLists(commands string) []string {
 	return presets
 }
 
-// findLists keeps the DNS lists that answer here. None is asked unless its terms are met.
-func (p *Plan) findLists(ctx context.Context) {
-	commands := strings.TrimRight(formatCommands(resolverCommands...), "\n")
-	presets := p.chooseLists(commands)
+// findLists keeps the DNS lists that answer here. None is asked unless its terms are met. If more answer
+// the resolver at address, and that knows the mail servers, it is chosen.
+func (p *Plan) findLists(ctx context.Context, presets []string, address string, servers ...string) {
 	if len(presets) == 0 {
 		return
 	}
@@ -65,15 +66,15 @@ func (p *Plan) findLists(ctx context.Context) {
 		return
 	}
 	results := l.NewDNSLists(p.resolver, nil).Check(ctx)
-	if address := p.host.OwnResolver; countFailed(results) > 0 && address != "" {
+	if countFailed(results) > 0 && address != "" {
 		own := dns.New(dns.Settings{Servers: []string{address}})
 		defer own.Close()
 		if again := l.NewDNSLists(own, nil).Check(ctx); countFailed(again) < countFailed(results) {
-			if p.findsServer(ctx, own) {
+			if !slices.ContainsFunc(servers, func(s string) bool { return !p.findsServer(ctx, own, s) }) {
 				results, p.ownResolver = again, address
 				p.notef("Sluice will ask the resolver at %s, as the DNS lists refuse that of /etc/resolv.conf.", address)
 			} else {
-				p.notef("The DNS lists answer the resolver at %s, but it does not know your mail server. Give --server an IP address.", address)
+				p.notef("The DNS lists answer the resolver at %s, but it does not know your mail server. Name that by its IP address, with --server or in its route.", address)
 			}
 		}
 	}
@@ -85,7 +86,8 @@ func (p *Plan) findLists(ctx context.Context) {
 		}
 	}
 	if countFailed(results) > 0 && p.ownResolver == "" {
-		p.notef("DNS lists refuse public and shared resolvers. Run your own, and setup again, which then uses it. Later: %s/install.md#dns-resolver.\n%s", manual, commands)
+		again := Answers{DNSLists: strings.TrimSuffix(p.answers.DNSLists, no), MoreLists: strings.TrimSuffix(p.answers.MoreLists, no)}
+		p.notef("DNS lists refuse public and shared resolvers. Run your own (%s/install.md#dns-resolver), and add them:\n%s\n    %s --apply", manual, resolverSteps, again.formatCommand())
 	}
 }
 
@@ -99,8 +101,8 @@ func countFailed(results []dnsbl.CheckResult) (n int) {
 }
 
 // findsServer reports whether another resolver leads to the same mail server. One that asks the Internet knows no inner names.
-func (p *Plan) findsServer(ctx context.Context, other *dns.Resolver) bool {
-	host, _, _ := net.SplitHostPort(p.server.Address)
+func (p *Plan) findsServer(ctx context.Context, other *dns.Resolver, server string) bool {
+	host, _, _ := net.SplitHostPort(server)
 	if host == "" || net.ParseIP(host) != nil {
 		return true
 	}

@@ -134,6 +134,22 @@ func (p *Plan) consoleURL() string {
 
 var streamMaxLength = regexp.MustCompile(`(?mi)^StreamMaxLength\s+([1-9]\d*)M\s*$`)
 
+// formatEngines returns the items of antivirus.engines.
+func (p *Plan) formatEngines() (engines []string) {
+	size := ""
+	text, _ := os.ReadFile(p.host.path("/etc/clamav/clamd.conf")) // else its default is ours
+	if m := streamMaxLength.FindSubmatch(text); m != nil {
+		size = ", max_size: " + string(m[1]) + "MiB"
+	}
+	if p.clamd != "" {
+		engines = append(engines, fmt.Sprintf("{name: clamav, address: %q%s}", p.clamd, size))
+	}
+	if p.spamd != "" {
+		engines = append(engines, fmt.Sprintf("{name: spamassassin, type: spamd, address: %q}", p.spamd))
+	}
+	return engines
+}
+
 //go:embed sluice.yaml.tmpl
 var configTemplate string
 
@@ -142,11 +158,6 @@ func (p *Plan) formatConfig() ([]byte, error) {
 	certificate := "{acme: true}"
 	if a.ACME != yes {
 		certificate = fmt.Sprintf("{cert: %q, key: %q}", cmp.Or(a.TLSCert, p.locate(tlsCert)), cmp.Or(a.TLSKey, p.locate(tlsKey)))
-	}
-	clamdSize := ""
-	text, _ := os.ReadFile(h.path("/etc/clamav/clamd.conf")) // else its default is ours
-	if m := streamMaxLength.FindSubmatch(text); m != nil {
-		clamdSize = string(m[1]) + "MiB"
 	}
 	t, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{"path": p.locate}).Parse(configTemplate)
 	if err != nil {
@@ -157,7 +168,7 @@ func (p *Plan) formatConfig() ([]byte, error) {
 		"A": a, "Line": a.formatConfigLine(), "Manual": manual, "Hostname": p.hostname, "Domains": p.domains, "Server": p.server,
 		"Size": min(p.server.Size, largestMessage), "Certificate": certificate, "Relay": p.relay, "IsBehind": p.isBehind,
 		"IsMicrosoft": p.server.isMicrosoft(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
-		"Clamd": p.clamd, "ClamdSize": clamdSize, "Spamd": p.spamd, "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(), "Aliases": p.listAliases(),
+		"Engines": p.formatEngines(), "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(), "Aliases": p.listAliases(),
 		"IsContainer": p.isContainer, "ContainerMark": containerMark,
 		"State": stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
 	})

@@ -1,17 +1,14 @@
 package setup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/llmtrial"
@@ -35,13 +32,8 @@ type LLMChange struct {
 // NewLLMChange returns nil unless the host has a configuration, and the answers are about the language model alone.
 // To apply without any answers, those of the last plan count. It changes nothing, and makes no request.
 func NewLLMChange(h *Host, a Answers, toApply bool) (*LLMChange, error) {
-	if noted := readAnswers(h.path(answersFile)); toApply && noted != nil && a.isEmpty() {
-		a = *noted
-	}
-	if rest := a.withoutLLM(); !a.HasLLM() || !rest.isEmpty() {
-		return nil, nil
-	}
-	if text, err := os.ReadFile(h.path(ConfigFile)); errors.Is(err, os.ErrNotExist) || sampleLines.Match(text) {
+	a.recallChange(h, toApply)
+	if rest := a.withoutLLM(); !a.HasLLM() || !rest.isEmpty() || !h.isConfigured() {
 		return nil, nil
 	}
 	if toApply && !h.IsRoot {
@@ -104,13 +96,8 @@ func (c *LLMChange) Apply(ctx context.Context, out io.Writer) error {
 		}
 	}
 	fmt.Fprintln(out, c.describe())
-	switch {
-	case !isRunning:
-		fmt.Fprintln(out, `That counts from the next start, as sluice.service does not run. If Sluice runs in another way: sluice reload`)
-	case c.isOn():
-		fmt.Fprintln(out, `That is in force now; "sluice setup --llm-url no --apply" turns it off.`)
-	default:
-		fmt.Fprintln(out, "That is in force now.")
+	if fmt.Fprintln(out, describeReload(isRunning)); c.isOn() {
+		fmt.Fprintln(out, `"sluice setup --llm-url no --apply" turns it off.`)
 	}
 	return nil
 }
@@ -155,12 +142,9 @@ func (c *LLMChange) listChanges() []string {
 }
 
 func (c *LLMChange) draftInstalled() error {
-	text, err := os.ReadFile(c.host.path(ConfigFile))
-	if err == nil && strings.HasPrefix(string(text), containerMark) {
-		return fmt.Errorf("each start of this container writes %s anew. Set its variables instead, such as %s", ConfigFile, nameVariable("llm-url"))
-	}
+	text, err := readInstalled(c.host, "llm-url")
 	if err == nil {
-		err = c.draft(string(text))
+		err = c.draft(text)
 	}
 	if errors.Is(err, errLayout) {
 		err = fmt.Errorf("%w. Check %s with \"sluice check-config\", and write llm with a key and its value on each line, or edit it yourself", err, ConfigFile)
@@ -270,22 +254,12 @@ func (c *LLMChange) install(ctx context.Context, w *writer, out io.Writer) (isRu
 			return false, err
 		}
 	}
-	ctx = context.WithoutCancel(ctx) // else it would be unknown which file is in force
-	if _, err := c.host.Run(ctx, nil, "systemctl", "is-active", "--quiet", "sluice.service"); err != nil {
-		return false, nil
-	}
-	if _, err := c.host.Run(ctx, nil, "systemctl", "reload", "sluice.service"); err != nil {
-		return true, fmt.Errorf("the service does not take the new file (%w). \"journalctl -u sluice\" has the reason", err)
-	}
-	return true, nil
+	return reloadIfRunning(ctx, c.host)
 }
 
 func (c *LLMChange) write(ctx context.Context, w *writer, out io.Writer) error {
-	if c.newKeyFile != "" {
-		groups, err := c.host.Run(ctx, nil, "systemctl", "show", "--property=SupplementaryGroups", "--value", "sluice.service")
-		if err == nil && !slices.Contains(strings.Fields(groups), keyGroup) {
-			return fmt.Errorf("the service could not read the key, as it is not in the group %s. Add it as in %s/install.md#secret-files", keyGroup, manual)
-		}
+	if c.newKeyFile != "" && lacksGroup(ctx, c.host, keyGroup) {
+		return fmt.Errorf("the service could not read the key, as it is not in the group %s. Add it as in %s/install.md#secret-files", keyGroup, manual)
 	}
 	if c.isOn() {
 		result, err := llmtrial.RunExamples(ctx, c.conf, out)
@@ -329,28 +303,6 @@ func (c *LLMChange) advise(r *llmtrial.Result) string {
 		return "Do as the verdict says; --llm-url and --llm-model set llm.url and llm.model"
 	}
 	return "Choose another, as in " + manual + "/language-model.md"
-}
-
-// replaceConfig replaces the configuration at once, unless somebody has changed it. Its owner and mode stay, and so does a link to it.
-func replaceConfig(h *Host, old, next string) error {
-	name, err := filepath.EvalSymlinks(h.path(ConfigFile))
-	if err != nil {
-		return err
-	}
-	info, err := os.Stat(name)
-	if err != nil {
-		return err
-	}
-	owner := info.Sys().(*syscall.Stat_t)
-	return placeFile(name, []byte(next), info.Mode(), int(owner.Gid), func(from, to string) error {
-		if text, err := os.ReadFile(to); err != nil || string(text) != old {
-			return cmp.Or(err, fmt.Errorf("%s was changed in the meantime", ConfigFile))
-		}
-		if err := os.Chown(from, int(owner.Uid), -1); err != nil {
-			return err
-		}
-		return os.Rename(from, to)
-	})
 }
 
 // checkLLM plans the language model of a whole setup, which gets it once the service runs.

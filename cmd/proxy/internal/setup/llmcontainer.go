@@ -101,7 +101,7 @@ func (m *UntestedLLM) Await(ctx context.Context, after func(time.Duration) <-cha
 		case ctx.Err() != nil:
 			return false
 		case err != nil:
-			fmt.Fprintf(out, "sluice: %s stays off: %v. Mail is judged without it.\n", name, err)
+			fmt.Fprintf(out, "sluice: %s stays off: %v. Mail is filtered without it.\n", name, err)
 			return false
 		case cause == "":
 			m.remember(out)

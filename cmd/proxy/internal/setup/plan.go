@@ -59,9 +59,9 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 		return nil, err
 	}
 	switch {
-	case !toApply:
+	case !toApply && len(a.Domains) > 0:
 		a.recall(h, ConfigFile)
-	case h.IsRoot:
+	case !toApply, h.IsRoot:
 		a.recall(h, answersFile, ConfigFile)
 	default:
 		return nil, errors.New("--apply writes to /etc and starts a service, which only root may do. Run it with sudo. Nothing was changed")
@@ -85,13 +85,13 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	p.mailFolder = p.findMailFolder()
 	p.clamd = p.findEngine(ctx, "clamd", a.Clamd, h.Clamd)
 	p.spamd = p.findEngine(ctx, "spamd", a.Spamd, h.Spamd)
-	if err := p.askAll(&dialog{in: bufio.NewScanner(in), out: io.MultiWriter(out, &p.printed), answers: &p.answers, isBrief: toApply}); err != nil {
+	if err := p.askAll(&dialog{in: bufio.NewScanner(in), out: io.MultiWriter(out, &p.printed), answers: &p.answers, isBrief: toApply, isTerminal: h.HasTerminal}); err != nil {
 		return nil, err
 	}
 	if p.answers.Spamd == no {
 		p.spamd = ""
 	}
-	p.findLists(ctx)
+	p.findLists(ctx, p.chooseLists(), h.OwnResolver, p.server.Address)
 	p.checkLearning()
 	p.checkDovecot(ctx)
 	p.checkLLM()
@@ -123,6 +123,8 @@ func (p *Plan) askAll(d *dialog) error {
 	always := func() bool { return true }
 	// A script that answers the questions of an earlier release, by flags or by its input, must not meet a further one.
 	isPerson := func() bool { return p.host.HasTerminal && d.hasAsked }
+	// Enter takes what is recommended. But storing, reading mail, and sending parts of it out on others' terms need a typed word.
+	atTerminal := map[*string]string{&a.Dovecot: yes, &a.Store: "", &a.Subjects: "", &a.Learn: "", &a.DNSLists: "", &a.MoreLists: ""}
 	for _, q := range []struct {
 		answer      *string
 		isDue       func() bool
@@ -134,26 +136,27 @@ func (p *Plan) askAll(d *dialog) error {
 			"  settings  people's lists, the history, what is learned and what is known of senders, but no mail\n" +
 			"  nothing   quarantined mail waits at its sender, and a restart forgets the rest"},
 		{&a.DNSLists, always, no, "The DNS lists of Spamhaus and DNSWL stop much of the spam. They are free only for low volumes and, at Spamhaus,\n" +
-			"non-commercial use (" + manual + "/checks.md#dns-lists). Recommended, if you meet these terms. Do you?"},
-		{&a.MoreLists, isPerson, no, "The DNS lists of SURBL, URIBL and SpamCop stop further spam. Their terms:\n" + moreListsTerms + "\nRecommended, if you meet these terms. Do you?"},
+			"non-commercial use (" + manual + "/checks.md#dns-lists). They see senders' IP addresses and links' domains.\nRecommended, if you meet these terms. Do you? (yes or no)"},
+		{&a.MoreLists, isPerson, no, "The DNS lists of SURBL, URIBL and SpamCop stop further spam. Their terms:\n" + moreListsTerms + "\nRecommended, if you meet these terms. Do you? (yes or no)"},
 		// A script's input has a line for this one, which would otherwise answer the next.
-		{&a.LinkLists, func() bool { return !p.host.HasTerminal }, no, linkListStopped + " Shall Sluice fetch it all the same?"},
+		{&a.LinkLists, func() bool { return !p.host.HasTerminal }, no, linkListStopped + " This prompt remains only for scripts."},
 		{&a.ACME, func() bool { return a.Store != storeNothing && a.TLSCert == "" }, no,
 			"Shall Sluice get its certificate from Let's Encrypt? It needs ports 80 and 443, and with yes you accept the\n" +
 				"terms at https://letsencrypt.org/repository/." + certbot},
-		{&a.Spamd, func() bool { return p.spamd != "" }, yes, "SpamAssassin answers at " + p.spamd + ". Shall it give a second opinion?"},
+		{&a.Spamd, func() bool { return p.spamd != "" }, yes, "SpamAssassin answers at " + p.spamd + ". Shall it give a second opinion? Recommended: yes."},
 		{&a.Learn, func() bool { return p.mailFolder != "" }, no, "Shall Sluice learn from the mail in " + p.mailFolder + ", which it only reads? Recommended: yes. Or name another folder."},
 		{&a.Subjects, always, no, "Shall the history keep subjects? That makes verdicts much easier to review, but admins and the helpdesk\n" +
-			"then see the subjects of other people's mail (" + manual + "/privacy.md)."},
+			"then see the subjects of other people's mail (" + manual + "/privacy.md). (yes or no)"},
 		{&a.Dovecot, func() bool { return isPerson() && p.host.mayAddDovecot() }, no,
 			"Shall Dovecot put tagged spam into Junk, and report to Sluice what users move there or back? Recommended: yes."},
 	} {
 		if p.isWritten || !q.isDue() {
 			continue
 		}
-		// What is recommended needs consent, so it is never the default. A person's Enter must not choose the opposite.
-		mustType := p.host.HasTerminal && slices.Contains([]*string{&a.Store, &a.DNSLists, &a.MoreLists, &a.Learn, &a.Dovecot}, q.answer)
-		if err := d.ask(q.answer, q.text, q.usual, mustType); err != nil {
+		if enter, differs := atTerminal[q.answer]; differs && d.isTerminal {
+			q.usual = enter
+		}
+		if err := d.ask(q.answer, q.text, q.usual); err != nil {
 			return err
 		}
 	}
@@ -262,7 +265,7 @@ func (p *Plan) planServer(ctx context.Context, address string) {
 		p.notef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you restart this container.", address)
 	case p.server.TLS == "pin":
 		p.notef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you change pins. "+
-			"If your own CA has signed it, add that to this host's CAs and run setup again.", address)
+			"If your own CA has signed it, add that to this host's CAs before --apply. Afterwards, also replace the route's pins by \"tls: verify\".", address)
 	case p.server.TLSName != "":
 		p.notef("The certificate of %s is from a known CA, for %s. Sluice will require that name; make sure that it is your server's.", address, p.server.TLSName)
 	}
@@ -287,7 +290,11 @@ func loadDraft(settings string) (*assemble.Loaded, error) {
 	return l, nil
 }
 
-const clamdProgram = "/usr/sbin/clamd"
+const (
+	clamdProgram = "/usr/sbin/clamd"
+	addClamd     = "sluice setup --clamd=yes --apply"
+	laterChanges = "Setup can add --clamd, --spamd, --dns-lists and --more-dns-lists later, as in \"" + addClamd + "\"."
+)
 
 // findEngine returns the address at which an engine answers, or "". That is a problem only if it was asked for.
 func (p *Plan) findEngine(ctx context.Context, kind, answer string, addresses []string) string {
@@ -307,11 +314,11 @@ func (p *Plan) findEngine(ctx context.Context, kind, answer string, addresses []
 		faults = append(faults, err.Error())
 	}
 	if answer == "" && kind == "clamd" && p.host.has(clamdProgram) {
-		p.notef("clamd starts only once freshclam has fetched its signatures, and takes a minute to load them. To use it, run " +
-			"\"systemctl start clamav-daemon\" then, and setup again. Later: " + manual + "/scanners.md.")
+		p.notef("clamd starts only once freshclam has fetched its signatures, and takes a minute to load them. To add it then:\n" +
+			"    systemctl start clamav-daemon\n    " + addClamd)
 	}
 	if answer != "" {
-		p.failf("%s does not answer (%s). Start it, name its address with --%[1]s, or do without: --%[1]s=no.", kind, strings.Join(faults, "; "))
+		p.failf("%s does not answer (%s). Start it and wait until it has loaded, name its address with --%[1]s, or do without: --%[1]s=no.", kind, strings.Join(faults, "; "))
 	}
 	return ""
 }
@@ -386,16 +393,15 @@ func (p *Plan) checkFiles() {
 	if !h.has("/run/systemd/system") || !h.has("/usr/lib/systemd/system/sluice.service") && !h.has("/etc/systemd/system/sluice.service") {
 		p.failf("This host does not run systemd, or lacks sluice.service. Install the package, or the units as in %s/install.md.", manual)
 	}
-	text, err := os.ReadFile(h.path(ConfigFile))
 	var inTheWay []string
-	if !p.isWritten && !errors.Is(err, os.ErrNotExist) && !sampleLines.Match(text) {
+	if !p.isWritten && h.isConfigured() {
 		inTheWay = append(inTheWay, ConfigFile)
 	}
 	if text, err := os.ReadFile(h.path(dropInFile)); !p.isWritten && err == nil && string(text) != p.formatDropIn() {
 		inTheWay = append(inTheWay, dropInFile)
 	}
 	if len(inTheWay) > 0 {
-		p.failf("Setup overwrites no file, and other settings are in %s. Edit them there, or move that away to begin anew; secrets and stored mail stay.", strings.Join(inTheWay, " and "))
+		p.failf("Setup overwrites no file, and other settings are in %s. Edit them there, or move that away to begin anew; secrets and stored mail stay.\n%s", strings.Join(inTheWay, " and "), laterChanges)
 		if p.answers.HasLLM() {
 			p.failf("To change only the language model, leave out the domains and all other flags.")
 		}

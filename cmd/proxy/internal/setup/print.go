@@ -20,7 +20,7 @@ func formatCommands(commands ...string) string {
 // Propose prints the plan, and notes the answers below /run for Apply. It fails if the plan cannot be applied.
 func (p *Plan) Propose(out io.Writer) error {
 	if p.isWritten {
-		fmt.Fprintf(out, "This host is set up, in %s. \"sluice setup --apply\" checks that file, starts the service and prints the next steps.\n", ConfigFile)
+		fmt.Fprintf(out, "This host is set up, in %s. \"sluice setup --apply\" checks that file, starts the service and prints the next steps.\n%s\n", ConfigFile, laterChanges)
 		if p.host.mayAddDovecot() {
 			fmt.Fprintln(out, `"sluice dovecot add" installs Junk filing and Junk learning.`)
 		}
@@ -95,7 +95,7 @@ func (p *Plan) printFindings(out io.Writer) {
 	if a.ACME == yes {
 		certificate = "from Let's Encrypt"
 	}
-	clamd := "none: viruses are not looked for (Debian: apt install clamav-daemon)"
+	clamd := "none: viruses are not looked for (Debian: apt install clamav-daemon; once it runs: " + addClamd + ")"
 	if a.Clamd == no {
 		clamd = "none: viruses are not looked for"
 	} else if p.host.has(clamdProgram) {
@@ -109,7 +109,7 @@ func (p *Plan) printFindings(out io.Writer) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "\nhost name\t%s\ndomains\t%s\nmail server\t%s\n", cmp.Or(p.hostname, "none found"), strings.Join(p.domains, ", "), cmp.Or(strings.Join(behind, ", "), "none found"))
 	if p.isBehind {
-		fmt.Fprintf(w, "its files\t%d virtual mailboxes, %d aliases; Postfix still says who exists\n", p.postfix.mailboxes, p.postfix.aliases)
+		fmt.Fprintf(w, "its files\t%d virtual mailboxes, %d aliases; Postfix still checks recipients\n", p.postfix.mailboxes, p.postfix.aliases)
 		taken := fmt.Sprintf("%d addresses count as one person's; those for several, root, programs or other domains do not", len(p.listAliases()))
 		if p.postfix.hidesAliases {
 			taken = "none is taken, as a table of them cannot be listed; import them under Settings"
@@ -118,7 +118,7 @@ func (p *Plan) printFindings(out io.Writer) {
 		fmt.Fprintf(w, "forwarding\tto other domains: %d of the addresses; their spam is quarantined instead of tagged\n", len(p.listForwarders()))
 	}
 	fmt.Fprintf(w, "clamd\t%s\nspamd\t%s\n", cmp.Or(p.clamd, clamd), cmp.Or(p.spamd, "none"))
-	fmt.Fprintf(w, "DNS lists\t%s\nlink lists\t%s\n", cmp.Or(strings.Join(p.dnsLists, ", "), "none"), a.LinkLists)
+	fmt.Fprintf(w, "DNS lists\t%s\n", cmp.Or(strings.Join(p.dnsLists, ", "), "none"))
 	if a.LLMURL == "" || a.LLMURL == no {
 		fmt.Fprintf(w, "language model\tnone: a very large one can stop more spam (--llm-url; see %s/language-model.md)\n", manual)
 	}
@@ -130,6 +130,10 @@ func (p *Plan) printFindings(out io.Writer) {
 	fmt.Fprintf(w, "console\t%s, for %s\n", p.consoleURL(), a.Operator)
 	fmt.Fprintf(w, "time zone\t%s\n", cmp.Or(p.host.findZone(), "UTC"))
 	_ = w.Flush() // nobody could be told
+	p.printNotes(out)
+}
+
+func (p *Plan) printNotes(out io.Writer) {
 	for _, note := range p.notes {
 		fmt.Fprintf(out, "Note: %s\n", note)
 	}

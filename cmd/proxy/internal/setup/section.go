@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,8 +13,8 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// The functions here edit the section llm in the text of a configuration. A YAML library would write the whole file anew,
-// in its own layout. They know the usual forms only, so editLLM has a parser confirm the result.
+// The functions here edit a section in the text of a configuration. A YAML library would write the whole file anew,
+// in its own layout. They know the usual forms only, so a parser confirms the result.
 
 // A setting is a key of llm with its new value. An empty value removes the key.
 type setting struct{ key, value string }
@@ -58,17 +59,18 @@ func parseLLM(text string) (rest, section map[string]any, err error) {
 }
 
 var (
-	sectionStart  = regexp.MustCompile(`(?m)^\x{feff}?(["']?llm["']?[ \t]*:)`)
-	nextSection   = regexp.MustCompile(`\n[^\s#}]`)
+	nextSection   = regexp.MustCompile(`\n([^\s#}\]-]|--)`)
+	firstDash     = regexp.MustCompile(`\n *- `)
 	quoteOrRemark = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|'(?:[^'\n]|'')*'|\s#[^\r\n]*`)
 	firstIndent   = regexp.MustCompile(`(?m)^( +)\S`)
 	emptySection  = regexp.MustCompile(`\A[ \t]*(?:\{\s*\}[ \t]*)?(?:\r?\n|\z)`)
 )
 
-// splitSection cuts text around what follows "llm:". If there is no such section, it adds an empty one.
-func splitSection(text string) (before, name, body, after string) {
+// splitSection cuts text around what follows a section's name. If there is no such section, it adds an empty one.
+func splitSection(text, section string) (before, name, body, after string) {
+	sectionStart := regexp.MustCompile(`(?m)^\x{feff}?(["']?` + section + `["']?[ \t]*:)`)
 	if newline := findNewline(text); !sectionStart.MatchString(text) {
-		text = strings.TrimSuffix(text, newline) + newline + newline + "llm:" + newline
+		text = strings.TrimSuffix(text, newline) + newline + newline + section + ":" + newline
 	}
 	at := sectionStart.FindStringSubmatchIndex(text)
 	before, name, body = text[:at[2]], text[at[2]:at[3]], text[at[3]:]
@@ -88,7 +90,7 @@ func findNewline(text string) string {
 
 // editSetting returns text with one setting changed.
 func editSetting(text string, s setting) string {
-	before, name, body, after := splitSection(text)
+	before, name, body, after := splitSection(text, "llm")
 	shape := maskText(body)
 	if strings.HasPrefix(strings.TrimSpace(shape), "{") {
 		return before + name + editFlow(body, maskNested(shape, 1), s) + after
@@ -98,7 +100,7 @@ func editSetting(text string, s setting) string {
 
 // dropSection removes the line of an empty section unless it has a comment, and the empty line that splitSection has added.
 func dropSection(text string) string {
-	before, _, body, after := splitSection(text)
+	before, _, body, after := splitSection(text, "llm")
 	at := emptySection.FindStringIndex(body)
 	if at == nil {
 		return text
@@ -145,10 +147,7 @@ func maskNested(shape string, keep int) string {
 
 // editBlock edits a section that has a key a line. shape is body, masked.
 func editBlock(body, shape string, s setting, newline string) string {
-	indent := "  "
-	if _, lines, _ := strings.Cut(shape, "\n"); firstIndent.MatchString(lines) {
-		indent = firstIndent.FindStringSubmatch(lines)[1]
-	}
+	indent := findIndent(shape)
 	entry := regexp.MustCompile(`\r?\n` + indent + `(["']?` + s.key + `["']?[ \t]*:)(?:[ \t]+(\S(?:.*\S)?))?`)
 	at := entry.FindStringSubmatchIndex(shape)
 	endOfLine := func(from int) int { return from + strings.IndexAny(body[from:]+"\n", "\r\n") }
@@ -192,4 +191,49 @@ func editFlow(body, shape string, s setting) string {
 		return body[:at[2]] + strings.TrimRight(body[at[3]:at[4]], " ") + body[at[7]:]
 	}
 	return body[:at[4]] + body[at[7]:]
+}
+
+// findIndent returns the indent of a section's keys.
+func findIndent(shape string) string {
+	if _, lines, _ := strings.Cut(shape, "\n"); firstIndent.MatchString(lines) {
+		return firstIndent.FindStringSubmatch(lines)[1]
+	}
+	return "  "
+}
+
+// A listItem is a value in YAML for the list section.key, or for section itself if key is empty.
+type listItem struct{ section, key, value string }
+
+// appendItem returns text with an item at the end of its list. It only inserts: at each end of a line or bracket
+// it tries the forms that could fit there, until the parser finds that item and no other change.
+func appendItem(text string, item listItem) (string, error) {
+	want, _, err := parseLLM(text)
+	var value any
+	if err := cmp.Or(err, yaml.Unmarshal([]byte(item.value), &value)); err != nil {
+		return "", err
+	}
+	parent, key := want, cmp.Or(item.key, item.section)
+	if item.key != "" {
+		if parent, _ = want[item.section].(map[string]any); parent == nil {
+			parent = map[string]any{}
+			want[item.section] = parent
+		}
+	}
+	list, _ := parent[key].([]any)
+	parent[key] = append(list, value)
+
+	before, name, body, after := splitSection(text, item.section)
+	shape, newline := maskText(body)+findNewline(text)[:1], findNewline(text)
+	indent, pair := findIndent(shape), key+": ["+item.value+"]"
+	line := newline + cmp.Or(firstDash.FindString(shape), "\n"+indent+"- ")[1:] + item.value
+	forms := map[byte][]string{']': {", " + item.value, item.value}, '}': {", " + pair, pair}, newline[0]: {line, newline + indent + key + ":" + newline + indent + "  - " + item.value}}
+	for at := range len(shape) {
+		for _, form := range forms[shape[at]] {
+			next := before + name + body[:at] + form + body[at:] + after
+			if got, _, err := parseLLM(next); err == nil && reflect.DeepEqual(got, want) {
+				return next, nil
+			}
+		}
+	}
+	return "", fmt.Errorf("setup cannot change %s in the form that %s has. Add that yourself, and run \"sluice reload\"", item.section, ConfigFile)
 }
