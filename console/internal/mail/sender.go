@@ -36,6 +36,20 @@ type senderPage struct {
 // Reader returns the owner whose brand and time zone the page has.
 func (p *senderPage) Reader() string { return policy.TenantOwner + p.tenant }
 
+// Organisation implements what View.House looks for, as Reader names no domain.
+func (p *senderPage) Organisation() string { return p.Title }
+
+// nameOrganisation returns in whose name a message's sender is answered.
+func (c *Pages) nameOrganisation(o *tracking.Outcome) string {
+	address := ""
+	if o.IsOutgoing() {
+		address = o.From
+	} else if len(o.To) > 0 {
+		address = o.To[0].Address
+	}
+	return c.setup.NameOrganisation(c.setup.Tenant(o.Tenant), address)
+}
+
 // maxSenderPages is the largest number of these pages that are made at once; further requests wait.
 // Each page asks all pods, and anybody can request one.
 const maxSenderPages = 4
@@ -57,7 +71,7 @@ func (c *Pages) explainRefusal(q *web.Call) (any, error) {
 		return nil, errForgotten
 	}
 	t := c.setup.Tenant(o.Tenant)
-	page := &senderPage{ID: o.ID, Time: o.Time, Title: web.TitleOf(t), Contact: t.Contact, Waiting: end != tracking.Refused}
+	page := &senderPage{ID: o.ID, Time: o.Time, Title: c.nameOrganisation(o), Contact: t.Contact, Waiting: end != tracking.Refused}
 	page.Outgoing, page.tenant = o.IsOutgoing(), o.Tenant
 	page.Why, page.Helps = tellSender(o)
 	return page, nil

@@ -120,7 +120,7 @@ func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, remedied boo
 			text += "\n\n" + l.Text(h.Do+". "+h.How)
 		}
 	}
-	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.setup.BrandOf(policy.TenantOwner+o.Tenant).Name, web.TitleOf(t))
+	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.setup.BrandOf(policy.TenantOwner+o.Tenant).Name, c.nameOrganisation(o))
 }
 
 // isNoMailbox reports whether the server that has refused a message says that there is no such mailbox.

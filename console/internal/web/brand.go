@@ -62,7 +62,20 @@ func (v *View) Look() look {
 }
 
 // House returns the name of the service, or else that of the organisation.
-func (v *View) House() string { return cmp.Or(v.Look().Name, TitleOf(v.tenant())) }
+func (v *View) House() string {
+	if page, is := v.Data.(interface{ Organisation() string }); is {
+		return cmp.Or(v.Look().Name, page.Organisation())
+	}
+	return cmp.Or(v.Look().Name, v.server.setup.NameOrganisation(v.tenant(), v.reader))
+}
+
+// NameOrganisation returns the name that the digest of a tenant's address has, unless a brand gives another.
+func (c *Setup) NameOrganisation(t Tenant, address string) string {
+	if _, ours := c.TenantOf(address); !ours {
+		address = ""
+	}
+	return cmp.Or(t.Title, brand.NameOrganisation(t.Name, address), TitleOf(t))
+}
 
 // brandPath is the prefix of logos and style sheets. Their paths change with them, so browsers can keep them.
 const brandPath = "/brand/"

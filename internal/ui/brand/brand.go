@@ -41,3 +41,11 @@ func ParseName(text string) (string, error) {
 	}
 	return name, nil
 }
+
+// NameOrganisation returns who signs mail and pages for an address where no brand has a name: its tenant, or else its domain.
+func NameOrganisation(tenant, address string) string {
+	if at := strings.LastIndexByte(address, '@'); tenant == "" && at >= 0 {
+		return address[at+1:]
+	}
+	return tenant
+}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"sluice/internal/tenant/group"
+	"sluice/internal/ui/brand"
 	"sluice/internal/ui/remedy"
 	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
@@ -79,10 +80,9 @@ func (s *Site) Plan(owner string) quarantine.Plan {
 		p.To = ""
 	}
 	p.Language, p.Brand = s.look(owner)
-	_, p.Title, _ = strings.Cut(owner, "@")
-	if tenant, _ := s.TenantOf(p.Title); tenant != "" {
-		p.Title = tenant
-	}
+	_, domain, _ := strings.Cut(owner, "@")
+	tenant, _ := s.TenantOf(domain)
+	p.Title = brand.NameOrganisation(tenant, owner)
 	return p
 }
 
