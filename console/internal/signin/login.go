@@ -157,6 +157,9 @@ func (c *Pages) signIn(q *web.Call) (any, error) {
 	if who.LacksCode || p.WayIn() == web.ByHost && p.Mailbox != "" && c.rights.RequiresFactorOf(who) {
 		return web.Redirect(web.FactorPath), nil
 	}
+	if q.URL.Query().Get("view") == "review" { // the demo's link
+		return web.Redirect("/mail?view=review"), nil
+	}
 	return web.Redirect("/"), nil
 }
 
