@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
+	"net/url"
 	"os/signal"
 	"strings"
 	"sync/atomic"
@@ -169,6 +171,11 @@ func (c *demoCommand) Run(a *app) error {
 	if err := askForRelease(ctx, p.Quarantine(), "emma@example.test"); err != nil {
 		return err
 	}
+	// Its store is meant to be new.
+	if _, err := (&adminFlags{Admin: admin}).ask(a, http.MethodPost, "/-/confirm", url.Values{"what": {"stores"}}, nil); err != nil {
+		return err
+	}
+	stage.AwaitAllClear()
 	link, err := p.Console().SignInLink("operator", "")
 	if err != nil {
 		return err
@@ -177,7 +184,7 @@ func (c *demoCommand) Run(a *app) error {
 		return err
 	}
 	time.Sleep(demoLogDelay)
-	fmt.Fprintf(a.stdout, demoMore, sent, admin, link, admin, admin, listen, listen, literal.GTUBE(), admin)
+	fmt.Fprintf(a.stdout, demoMore, sent, link, admin, admin, listen, listen, literal.GTUBE(), admin)
 	log.open.Store(true)
 	return <-ended
 }
@@ -188,12 +195,10 @@ Sluice has also judged %d made-up messages to a small firm. Its clock began 25 h
 
 Open these in a browser:
 
+  %s?view=review
+    the console, at To review: borderline mail and Emma's request, for you to decide. You are the operator
   http://%s/demo/inbox
-    what the mail server has for Ann: a digest lists the message that is quarantined for her, and she has it delivered
-  %s
-    the console: what became of each message, and why; an overview of them; Ann's copies; Bob's suspension. You are the operator
-  http://%s/mail?view=review
-    once you are signed in: the closest calls and Emma's request, for you to judge
+    Ann's inbox: her digest lists a quarantined message, which she can release
   http://%s/mail?q=llm.fraud
     the scam that a language model has tagged. The demo's model is a script that knows this one text
 

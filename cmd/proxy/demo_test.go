@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/cookiejar"
 	"os"
 	"os/exec"
 	"regexp"
@@ -74,18 +75,21 @@ func TestDemoFiles(t *testing.T) {
 func TestDemoInbox(t *testing.T) {
 	smtptest.Long(t)
 	p := start(t, nil, "demo", "--listen", "127.0.0.1:0")
-	inbox := ""
+	inbox, link := "", ""
 	for inbox == "" {
 		select {
 		case line := <-p.other:
+			link += regexp.MustCompile(`http://\S+/login/\S+`).FindString(line)
 			inbox = regexp.MustCompile(`http://\S+/demo/inbox`).FindString(line)
 		case <-time.After(patience):
 			t.Fatal("the demo prints no inbox")
 		}
 	}
+	jar, _ := cookiejar.New(nil) // it cannot fail
+	browser := http.Client{Jar: jar}
 	read := func(url string) string {
 		t.Helper()
-		answer, err := http.Get(url)
+		answer, err := browser.Get(url)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,6 +100,10 @@ func TestDemoInbox(t *testing.T) {
 		}
 		return string(text)
 	}
+	if page := read(link); !strings.Contains(page, "Verdict is right") || strings.Contains(page, `aria-label="Problems"`) {
+		t.Errorf("the link does not open on mail to review, or with a banner:\n%s", page)
+	}
+	browser.Jar = nil
 	deliver := regexp.MustCompile(`<a href="(http://[^"]+/q/[^"]+)">Deliver</a>`).FindStringSubmatch(read(inbox))
 	if deliver == nil {
 		t.Fatalf("no digest in\n%s", read(inbox))

@@ -14,6 +14,7 @@ import (
 
 	"sluice/filter/auth/dkim"
 	"sluice/internal/outgoing/signing"
+	"sluice/internal/problem"
 )
 
 // The demo's second table shows what is off by default: the vault, outgoing mail, and a language model.
@@ -166,6 +167,14 @@ func (s *Stage) endOutage() string {
 		return "it still waits"
 	}
 	return "delivered"
+}
+
+// AwaitAllClear has the status collected anew, as pages show the last one, which may be of the demo's outage.
+func (s *Stage) AwaitAllClear() {
+	s.await(func() bool {
+		var status struct{ Problems []problem.Problem }
+		return s.call("/status", "", &status) != nil || problem.Headline(status.Problems, time.Now()) == problem.Headline(nil, time.Now())
+	})
 }
 
 // sendSigned sends a message out, and checks the signature that its recipient's server has got.
