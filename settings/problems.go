@@ -28,7 +28,7 @@ func (b *Book) Problems() (all []Problem) {
 		all = append(all, Problem{
 			Code: problem.StateUnread, Subject: "settings",
 			What:   "This pod does not know what people have changed: no store and no other pod has answered. Until one does, rejected mail is only deferred.",
-			Remedy: "Mend what the other lines say of the stores or of Redis.",
+			Remedy: "Fix the stores or Redis first.",
 		})
 	}
 	failed := 0
@@ -58,7 +58,7 @@ func (b *Book) Problems() (all []Problem) {
 		all = append(all, Problem{
 			Code: problem.ChangeRefused, Subject: r.owner + " " + name + ": " + r.reason,
 			What:   fmt.Sprintf("A change for %s (%s) is not in force, as the configuration file does not allow it: %s.", r.owner, name, r.reason),
-			Remedy: "Correct it in the console, or change the file.",
+			Remedy: "Find it under Changes and correct it, or change the file.",
 		})
 	}
 	return all
@@ -73,7 +73,7 @@ func (j *journal) problem() (p Problem, failing bool) {
 	if sealed := j.unopened.Sealed; len(sealed) > 0 {
 		return Problem{
 			Code: problem.StoreDamaged, Subject: name + " settings",
-			What: fmt.Sprintf("%d objects in the store %s cannot be opened: they were sealed with a secret that is not listed, or are damaged. The first is %s.", len(sealed), name, sealed[0]),
+			What: fmt.Sprintf("%d objects in the store %s cannot be opened: they were encrypted with a secret that is not listed, or are damaged. The first is %s.", len(sealed), name, sealed[0]),
 			Remedy: "Add the old secret to console.secret, after the new one, and restart. If there is no other secret, " +
 				"put the objects back from a backup, or delete them to go on without the changes in them.",
 		}, j.err != nil

@@ -22,7 +22,7 @@ import (
 
 type directoryCommand struct {
 	Config string `required:"" help:"Configuration file. Default: /etc/sluice/sluice.yaml." placeholder:"FILE"`
-	Tenant string `help:"Whose directory. Unset: that of the top level." placeholder:"NAME"`
+	Tenant string `help:"Whose directory. Unset: the one for domains without a tenant." placeholder:"NAME"`
 	configFlags
 }
 
@@ -56,12 +56,12 @@ func (c *directoryCommand) Run(a *app) error {
 func errNoDirectory(l *assemble.Loaded, tenant string) error {
 	text := fmt.Sprintf("the file has no ldap for a tenant %q", tenant)
 	if tenant == "" {
-		text = "the file has no ldap at its top level"
+		text = "the file has no ldap for domains without a tenant"
 	}
 	switch known := slices.Sorted(maps.Keys(l.Directories.Sources)); {
 	case len(known) == 0:
 	case known[0] == "":
-		text += "; without --tenant, that of the top level is read"
+		text += "; without --tenant, the directory for domains without a tenant is read"
 	default:
 		text += "; try --tenant " + known[0]
 	}

@@ -53,7 +53,7 @@ func (g *together) signOnByIssuer() {
 	}
 	g.api(0, "PATCH /settings/tenant:", `{"oidc": `+source.Text()+"}", nil)
 	g.await("a refusal of the secret", func() bool { return signOn() == http.StatusServiceUnavailable })
-	g.awaitProblem(2, issuer.URL+" signs nobody in")
+	g.awaitProblem(2, "Sign-in fails at the identity provider "+issuer.URL)
 	source.Required = oidc.Staff
 	g.api(0, "PATCH /settings/tenant:", `{"oidc": `+source.Text()+"}", nil)
 	g.await("the way in on the status page", func() bool {

@@ -52,10 +52,13 @@ func (c *siteStatusCommand) Run(a *app) error {
 }
 
 func printSiteStatus(w io.Writer, s daemon.SiteStatus) {
+	if n := problem.CountFaults(s.Problems); n > 0 && problem.WaitingSince(s.Problems).IsZero() { // else the headline is the alarm
+		s.Headline = fmt.Sprintf("%d %s. %s", n, map[bool]string{true: "problem", false: "problems"}[n == 1], s.Headline)
+	}
 	fmt.Fprintf(w, "%s: %s\n", strings.ToUpper(s.State), s.Headline)
 	for i, p := range s.Problems {
 		if p.Cause != "" {
-			fmt.Fprintf(w, "  Therefore [%s] %s\n", p.Code, p.What)
+			fmt.Fprintf(w, "  Because of this: [%s] %s\n", p.Code, p.What)
 			continue
 		}
 		if problem.CountCauses(s.Problems[:i]) == shownProblems {

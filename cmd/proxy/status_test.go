@@ -17,6 +17,7 @@ func TestStatusExitsAsAPlugin(t *testing.T) {
 		{`{"state": "ok", "today": {"delivered": 17}}`, "17", 0},
 		{`{"state": "warning", "problems": [{"code": "feed_old", "what": "Old", "remedy": "Look"}]}`, "[feed_old] Old\n  Look", 1},
 		{`{"state": "critical", "headline": "Mail is waiting"}`, "CRITICAL: Mail is waiting", 2},
+		{`{"state": "warning", "headline": "Mail is flowing.", "problems": [{"severity": "warning"}, {"severity": "advice"}]}`, "WARNING: 1 problem. Mail is flowing.", 1},
 		{`{}`, "not that of Sluice", 2},
 		{"", "does not answer", 2},
 	} {

@@ -158,7 +158,7 @@ type vaultExportCommand struct {
 	Rcpt   []string `required:"" help:"The mailbox. Repeat it for addresses that the file does not have as its aliases." placeholder:"ADDRESS" sep:"none"`
 	Key    string   `help:"File with the secret key for copies under seal_to." placeholder:"FILE"`
 	Shelf  string   `help:"What to export: copy, held or waiting." enum:"copy,held,waiting" default:"copy"`
-	Tenant *string  `help:"The tenant that had the mailbox: exports the mail of all who had the address there. Without it: only that of its present holder." placeholder:"NAME"`
+	Tenant *string  `help:"The tenant that had the mailbox: exports the mail of all who had the address there. Without it: only that of the person who has it now." placeholder:"NAME"`
 	configFlags
 }
 

@@ -117,7 +117,7 @@ groups:
         expr: max(sluice_directories_failing) > 0
         for: 30m
         labels: {severity: warning}
-        annotations: {summary: "{{ $value }} LDAP directories are not followed, so their mailboxes and roles are out of date"}
+        annotations: {summary: "{{ $value }} LDAP directories fail to sync, so their mailboxes and roles are out of date"}
       - alert: SluiceSpooling
         expr: max by (route) (sluice_spool_route_down) == 1
         labels: {severity: warning}

@@ -88,6 +88,11 @@ func CountCauses(all []Problem) (n int) {
 	return n
 }
 
+// CountFaults is CountCauses without advice.
+func CountFaults(all []Problem) int {
+	return CountCauses(slices.DeleteFunc(slices.Clone(all), func(p Problem) bool { return p.Severity == Advice }))
+}
+
 // Whoever finds a problem knows no zone, and may be a pod of an earlier release. So texts have their times in UTC.
 var timeInText = regexp.MustCompile(`\b(\d{4}-\d\d-\d\d |\d\d? [A-Z][a-z]+ (at )?)?\d\d:\d\d UTC`)
 

@@ -27,7 +27,7 @@ const mostListed = 3
 // describe returns What with its customers: "shop: … (1 of 300 tenants)". A site without several tenants needs none.
 func (p Problem) describe() string {
 	r := p.Reach
-	if r == nil && p.Tenant != "" && p.IsOfServer() {
+	if r == nil && p.Tenant != "" && (p.IsOfServer() || p.Code == MailboxInDoubt) {
 		return p.Tenant + ": " + p.What
 	}
 	if r == nil || r.Of < 2 || r.Tenants == 0 {
@@ -94,8 +94,8 @@ func (r *Reach) Has(p *policy.Snapshot, tenant string) bool {
 var forStaff = map[Code]Problem{
 	ServerDown:       {What: "One of your mail servers cannot be reached", Remedy: "Mail goes to your other servers."},
 	MailSilent:       {What: "You had mail every hour, and now none arrives", Remedy: "See whether the MX records of your domains still point here."},
-	DirectoryFailing: {What: "Your directory is not followed", Remedy: "The page Mailboxes says why."},
-	MailboxInDoubt:   {What: "A mailbox may have a new holder", Remedy: "Say on the page Mailboxes whether it is the same person."},
+	DirectoryFailing: {What: "Directory sync is failing", Remedy: "See why under Mailboxes."},
+	MailboxInDoubt:   {What: "Is a returning address the same person?", Remedy: "Answer under Who is who, on the page Mailboxes."},
 }
 
 // remedyForStaff says what becomes of mail that is held up.

@@ -146,10 +146,10 @@ func (c *Pages) makeChecklist(q *web.Call, layers []web.Layer) *Checklist {
 		marked("mail", "The test virus would be rejected.", backend.Check{Text: "The test virus, EICAR, is harmless. It is scanned like incoming mail, and not delivered."}))...)
 	add("dns", "MX, SPF, DKIM and DMARC are published", true, slices.Concat(found.records, scope)...)
 	add("scanners", "DNS lists and antivirus answer", true, slices.Concat(found.scanners, findMissingScanners(layers))...)
-	add("mailboxes", "Mailboxes and their additional addresses are known", false, slices.Concat(c.countMailboxes(domains), scope)...)
+	add("mailboxes", "Mailboxes and their aliases are known", false, slices.Concat(c.countMailboxes(domains), scope)...)
 	add("digest", "You have seen a digest", false,
 		marked("digest", "A sample was sent.", backend.Check{Text: "A digest tells people which of their mail is in quarantine. This one lists a made-up message."}))
-	add("backup", "The keys are backed up", false, marked("backup", "An operator has said so.", describeBackup(now.ConfigFile)))
+	add("backup", "The keys are backed up", false, marked("backup", "An operator has confirmed the backup.", describeBackup(now.ConfigFile)))
 	add("protection", "Switch protection on", false, describeProtection(now, c.Site.Durable()))
 	return l
 }
@@ -245,9 +245,10 @@ func describeProtection(now backend.Installation, isDurable bool) backend.Check 
 	case len(now.ShadowInFile) == 0:
 		check.OK, check.Text = true, "Protection is on."
 	case len(now.ShadowInForce) > 0:
-		check.Text = "The button ends " + strings.Join(now.ShadowInForce, " and ") + " on all pods. Routes, tenants and rules with a shadow of their own keep it."
+		check.Text = "Sluice starts to stop spam in " + strings.NewReplacer("outgoing.shadow", "outgoing", "shadow", "incoming").Replace(strings.Join(now.ShadowInForce, " and ")) +
+			" mail. Routes, tenants and rules that have their own shadow mode keep it."
 		if !isDurable {
-			check.Text += " As nothing is stored, that lasts only until all pods have stopped. To end it for good, change the configuration file."
+			check.Text += " As nothing is stored, that lasts only until all pods have stopped. To keep protection on, change the configuration file."
 		}
 	case isDurable:
 		check.OK, check.Text = true, "Protection is on, though the configuration file says “shadow: true”. Take that out when you next edit it: "+

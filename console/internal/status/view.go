@@ -6,7 +6,6 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/problem"
-	"sluice/policy"
 )
 
 const (
@@ -36,24 +35,7 @@ type cause struct {
 	Consequences []web.Problem
 }
 
-type link struct{ Text, Path string }
-
-// Link returns the page on which a problem is seen or repaired, or nil.
-func (c cause) Link() *link {
-	switch owner := policy.TenantOwner + c.Tenant; {
-	case c.Code == problem.DirectoryFailing, c.Code == problem.MailboxInDoubt:
-		return &link{"Open Mailboxes", web.OwnerPath("/mailboxes", owner)}
-	case c.Code == problem.SenderSuspended:
-		return &link{"Open Suspended", suspensionsPath}
-	case c.Code == problem.VaultUndelivered:
-		return &link{"Open Quarantine", "/quarantine"}
-	case c.Tenant != "":
-		return &link{"Open " + c.Tenant, web.OwnerPath("/settings", owner)}
-	case c.Reach != nil && c.Reach.Tenants > 1:
-		return &link{"Open Tenants", "/tenants?sort=trouble"}
-	}
-	return nil
-}
+func (c cause) Page() *problem.Page { return problem.Problem(c.Problem).Page() }
 
 // Causes returns the problems that stand open, and those that are folded away.
 func (v *view) Causes(all []web.Problem) (page struct{ Shown, More []cause }) {
@@ -80,11 +62,11 @@ func (v *view) Headline(s web.Status) string {
 
 // ToDo says how many problems there are. Advice is none.
 func (v *view) ToDo(s web.Status) string {
-	n := problem.CountCauses(slices.DeleteFunc(web.ListProblems(s), func(p problem.Problem) bool { return p.Severity == problem.Advice }))
+	n := problem.CountFaults(web.ListProblems(s))
 	switch n {
 	case 0:
 		if len(s.Problems) > 0 {
-			return "There is only advice."
+			return ""
 		}
 		return "There is nothing to do."
 	case 1:

@@ -57,7 +57,7 @@ func (w *Watch) findTroubles(areScansStopped bool, isCut map[string]bool, routes
 	for at, p := range w.inherited {
 		if routes.once.Do(routes.walk); !at.Outgoing && at.Server != "" {
 			p.Reach = routes.findReach(routes.byAddress[at.Server])
-			p.Reach.Staff = "Your mail is not taken by its server"
+			p.Reach.Staff = "Your mail server does not accept mail"
 		}
 		if at == at.site() || routes.has(at) {
 			inherited = append(inherited, p)
@@ -239,10 +239,10 @@ func (r *Routes) describeSilence(silent map[place]time.Time, now time.Time) (all
 		}
 		p := problem.Problem{Code: problem.MailSilent, Since: silent[at], Tenant: at.Tenant}
 		what, whose := "No mail has been delivered", cmp.Or(at.Tenant, at.Route)
-		p.Remedy = `Before, every hour had some. See whether the MX records point here and port 25 is open, and whether "sluice trace" shows refusals.`
+		p.Remedy = `Until then, there was mail every hour. See whether the MX records point here and port 25 is open, and whether "sluice trace" shows refusals.`
 		if at.Outgoing {
 			what, whose, p.Tenant = "No outgoing mail has left", at.Tenant, ""
-			p.Subject, p.Remedy = policy.OutgoingRoute+" "+at.Tenant, "Before, every hour had some. Look at the queue of the server that sends it."
+			p.Subject, p.Remedy = policy.OutgoingRoute+" "+at.Tenant, "Until then, there was mail every hour. Look at the queue of the server that sends it."
 		} else if at.Route != "" {
 			p.Subject = at.Route + " " + at.Tenant
 		}

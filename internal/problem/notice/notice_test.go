@@ -48,7 +48,7 @@ func (p *pod) start() *pod {
 		Knock: func(context.Context) bool { return !p.isServerDown },
 		Send: func(_ context.Context, n Notice) bool {
 			if !p.isServerDown {
-				p.mails = append(p.mails, n.Subject()+"\n"+n.Text())
+				p.mails = append(p.mails, n.Subject()+"\n"+n.Text(""))
 			}
 			return !p.isServerDown
 		},

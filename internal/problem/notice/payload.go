@@ -48,7 +48,7 @@ func (m Notice) payload(host, console string) payload {
 	if console != "" {
 		console += "/status"
 	}
-	p := newPayload(event, host, m.now, chatText{head: word + ": Sluice on " + host, body: m.Text(), link: console})
+	p := newPayload(event, host, m.now, chatText{head: word + ": Sluice on " + host, body: m.Text(""), link: console}) // quote would break links in the body
 	p.ID, p.Open, p.Resolved = m.id(), m.listOpen(), m.listEnded()
 	return p
 }

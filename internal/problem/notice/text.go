@@ -78,8 +78,8 @@ func (m Notice) listEnded() []endedProblem {
 	return ended
 }
 
-// Text returns the notice as plain text.
-func (m Notice) Text() string {
+// Text returns the notice as plain text. console is the console's URL, or "".
+func (m Notice) Text(console string) string {
 	now, open := m.now, m.listOpen()
 	var b strings.Builder
 	fmt.Fprintln(&b, problem.Headline(open, now))
@@ -90,6 +90,9 @@ func (m Notice) Text() string {
 		if p.Cause != "" {
 			fmt.Fprintf(&b, "Because of this: %s (%s)\n", p.What, p.Code)
 			continue
+		}
+		if page := p.Page(); page != nil && console != "" {
+			p.Remedy += "\n" + console + page.Path
 		}
 		fmt.Fprintf(&b, "\nOpen: %s\n%s\n(%s, since %s)\n", p.What, p.Remedy, p.Code, problem.Clock(p.Since, now))
 	}

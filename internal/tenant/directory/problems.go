@@ -38,7 +38,7 @@ func (f *Follower) report(tenant string, before, o Outcome) {
 
 // findProblems returns the number of directories, and a Problem for each that fails, sorted.
 func (f *Follower) findProblems() (directories int, all []problem.Problem) {
-	const meanwhile = " No mail is rejected for it: until then the mail server says who exists."
+	const meanwhile = " No mail is rejected for it: meanwhile the mail server checks recipients."
 	for tenant, source := range f.Sources() {
 		directories++
 		name := "The directory"
@@ -54,7 +54,7 @@ func (f *Follower) findProblems() (directories int, all []problem.Problem) {
 		case !known:
 		case o.Doubted:
 			say(" has a sync that is not applied, so no mailbox is removed: "+o.Error,
-				since+`Try the filter with "sluice directory". If the sync is right, confirm it on the page Mailboxes, or call sync with force.`)
+				since+`Try the filter with "sluice directory". If the sync is right, confirm it under Mailboxes, or call sync with force.`)
 		case o.Error != "":
 			say(" cannot be read: "+o.Error,
 				since+"Mailboxes and roles stay as they were. It is tried again within a minute.")
@@ -74,7 +74,7 @@ func (f *Follower) Problems() []problem.Problem {
 	_, all := f.findProblems()
 	if more := len(all) - maxProblems; more > 0 {
 		return append(all[:maxProblems], problem.Problem{
-			Code: problem.DirectoryFailing, What: "More directories are not followed", Remedy: fmt.Sprintf("%d more. The log names each tenant.", more),
+			Code: problem.DirectoryFailing, What: "Sync is failing for more directories", Remedy: fmt.Sprintf("%d more. The log names each tenant.", more),
 		})
 	}
 	return all

@@ -178,7 +178,7 @@ func (p Passage) String() string {
 // NameOf returns the words for a tenant in a sentence.
 func NameOf(tenant string) string {
 	if tenant == "" {
-		return "the top level"
+		return "the main organisation"
 	}
 	return "the tenant " + tenant
 }

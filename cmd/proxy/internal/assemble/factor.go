@@ -16,7 +16,7 @@ func (l *Loaded) checkSecondFactors() {
 		case value == factor.Required:
 			l.RequiresFactor[tenant] = true
 		case value == factor.Optional && l.RequiresFactor[""]:
-			l.Warnf(path, "this has no effect: the top level requires a second factor of all staff")
+			l.Warnf(path, "this has no effect: the global second_factor requires a second factor of all staff")
 		}
 	}
 	check("", l.SecondFactor, factor.Setting)

@@ -50,13 +50,13 @@ func guardProblems(guard *abuse.Guard) (all []problem.Problem) {
 		}
 		all = append(all, problem.Problem{
 			Code: problem.SenderSuspended,
-			What: what, Remedy: "The page Suspended and \"sluice outgoing list\" show who. The mail waits in the queue of the sender's server.",
+			What: what, Remedy: "See who under Suspended, or with \"sluice outgoing list\". The mail waits in the queue of the sender's server.",
 		})
 	}
 	if guard.Unshared() > 0 {
 		all = append(all, problem.Problem{
 			Code: problem.StateUnsaved, Subject: "suspensions",
-			What:   "A suspension holds only on one pod",
+			What:   "A sender is suspended on only one pod",
 			Remedy: "The others get it when Redis works again, or when cluster.memory has room for it.",
 		})
 	}

@@ -70,13 +70,13 @@ func reportACME(s acme.State, began, now time.Time, r *report) {
 			"There is no certificate from the CA yet; a self-signed one is used")
 	case s.Due && end.Sub(now) < certificateWarning:
 		r.add(problem.Problem{Code: problem.CertificateExpires, Subject: "acme", Severity: problem.CriticalIf(!now.Before(end))},
-			"Sluice goes on trying to renew it.", "The certificate from the CA ends on %s", end.Format(time.DateOnly))
+			"Sluice goes on trying to renew it.", "The certificate from the CA expires on %s", end.Format(time.DateOnly))
 	}
 	if s.Failure != nil {
 		failing.Subject = "order"
 		r.add(failing, "This host must reach the CA, and port 80 of each name must lead to acme.address. The next attempt is on "+
 			s.Retry.UTC().Format("2 January at 15:04 UTC")+"; \"sluice reload\" brings it forward, unless the CA has asked for the pause.",
-			"The order of a certificate has failed: %s", strings.TrimSuffix(s.Failure.Error(), "."))
+			"The certificate request has failed: %s", strings.TrimSuffix(s.Failure.Error(), "."))
 	}
 	if s.Due && s.Unread != nil {
 		r.say(problem.ACMEFailing, "unread", "Fix the stores. They may have one already.", "No certificate is ordered, as no store answers")

@@ -17,7 +17,7 @@ func watchAppeals(here *site.Site, reports *reported.Index) service {
 				found = append(found, problem.Problem{
 					Code: problem.RejectionAppealed, Subject: a.Name, Since: a.Time,
 					What:   fmt.Sprintf("The staff of %s say that the message %s was rejected wrongly, as a copy of reported mail", a.Owner, a.Value),
-					Remedy: fmt.Sprintf("Open %s/reports/%s, and press Undo or Keep rejecting.", here.URL(), a.Name),
+					Remedy: "Open its report under Spam reports, and press Undo or Keep rejecting.",
 				})
 			}
 		}

@@ -143,8 +143,8 @@ func (c *certificates) reportCertificates(_ context.Context, r *report) {
 				whose = name
 			}
 			r.add(problem.Problem{Code: problem.CertificateExpires, Subject: name, Severity: problem.CriticalIf(left <= 0)},
-				"Whoever verifies it refuses the connection after that day. Renew it. The new files are loaded automatically.",
-				"The certificate of %s ends on %s", whose, leaf.NotAfter.Format(time.DateOnly))
+				"After that day, clients that verify it refuse to connect. Renew it. The new files are loaded automatically.",
+				"The certificate of %s expires on %s", whose, leaf.NotAfter.Format(time.DateOnly))
 		}
 	})
 }

@@ -100,7 +100,7 @@ func (c *checklist) shadowProblems() []problem.Problem {
 	now := c.site.Installation()
 	incoming, outgoing := slices.Contains(now.ShadowInForce, "shadow"), slices.Contains(now.ShadowInForce, "outgoing.shadow")
 	if incoming {
-		r.say(problem.ShadowMode, "incoming", `When you have seen enough, press "Switch protection on" in the checklist, or take "shadow: true" out of the configuration.`,
+		r.say(problem.ShadowMode, "incoming", `When the verdicts look right, press "Switch protection on" under Checklist, or take "shadow: true" out of the configuration.`,
 			"Nothing is rejected or tagged: this is shadow mode")
 	}
 	if len(now.ShadowInForce) < len(now.ShadowInFile) && !c.site.Durable() {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -114,7 +115,7 @@ func TestChecklistTestsLive(t *testing.T) {
 		}
 	}
 	h.awaitChecklist(`"ok":true,"text":"The server of school.test answers, and rejects unknown`, `"ok":false,"text":"The server of all.test accepts mail for addresses that do not exist`,
-		"does not accept mail for postmaster@foreign.test either", "gets no mail for plain.test: ", "STARTTLS", "No message has arrived yet",
+		"does not accept mail for postmaster@foreign.test. Check", "gets no mail for plain.test: ", "STARTTLS", "No message has arrived yet",
 		"Published for school.test: MX, ", `"SPF of school.test is not tested`, `MX at all.test is missing. Publish this MX record:","copy":"10 mx.school.test."`, "No message is scanned for viruses",
 		"The list for ", `"name":"digest","title":"You have seen a digest","state":"done"`)
 
@@ -170,4 +171,29 @@ func TestSwitchProtection(t *testing.T) {
 	h.wantVerdicts('5', '5')
 	h.rewrite("\nshadow: false", "\nshadow: true")
 	h.wantVerdicts('2', '5')
+}
+
+func TestSecondDomainSignsAsItsDigest(t *testing.T) {
+	h := startShadowHost(t, "")
+	open := func(path string) string {
+		r, out := httptest.NewRequest("GET", path, nil), httptest.NewRecorder()
+		r.Header.Set(h.ops.field, h.ops.text)
+		h.console.ServeHTTP(out, r)
+		return out.Body.String()
+	}
+	if page := open("/status"); !strings.Contains(page, `<a href="/checklist">Open Checklist`) || !strings.Contains(page, "stop spam in incoming and outgoing mail.") {
+		t.Error(page)
+	}
+	h.ops.want(http.StatusOK, `POST /protection {"on": true}`)
+	h.sendFrom(farServer, "in", "pat@far.test", "bob@all.test", "From: pat@far.test\r\n\r\n"+literal.GTUBE()+"\r\n")
+	var list struct{ Mail []struct{ ID string } }
+	smtptest.Await(t, smtptest.Patience, "the message", func() bool {
+		return json.Unmarshal(h.ops.want(http.StatusOK, "GET /mail?from=pat@far.test"), &list) == nil && len(list.Mail) > 0
+	})
+	name := h.site.Plan("bob@all.test").Title
+	for path, want := range map[string]string{"/e/": ">" + name + "</p>", "/mail/": "Kind regards\n" + name} {
+		if page := open(path + list.Mail[0].ID); name != "all.test" || !strings.Contains(page, want) {
+			t.Errorf("no %q in %s", want, page)
+		}
+	}
 }

@@ -26,14 +26,14 @@ func (st *storeStatus) reportDoubts(r *report) {
 	)
 	switch doubt := st.clock.Doubt(); {
 	case doubt > 0:
-		r.say(problem.ClockJumped, "", "Or Sluice was off for that long. Nothing expires by this clock, and mail flows. "+confirmClock, "The clock has jumped ahead by %s", describeSpan(doubt))
+		r.say(problem.ClockJumped, "", "Sluice may also have been off for that long. Meanwhile nothing expires, and mail flows. "+confirmClock, "The clock has jumped ahead by %s", describeSpan(doubt))
 	case doubt < 0:
 		r.say(problem.ClockJumped, "", "Changes and stored mail are dated by the later time, and mail flows. "+confirmClock, "The clock is behind by %s: it has been later before", describeSpan(-doubt))
 	}
 	for _, s := range st.marks.Stores() {
 		state := s.State()
 		if state.New {
-			r.say(problem.StoreNew, s.Name(), `It does not count for lists until it has been filled from the others. That happens by itself once all stores answer.`,
+			r.say(problem.StoreNew, s.Name(), `Sluice does not rely on it until the other stores' data has been copied to it. That happens by itself once all stores answer.`,
 				"The store %s is new", s.Name())
 		}
 		if !state.Lost.IsZero() {
@@ -46,15 +46,15 @@ func (st *storeStatus) reportDoubts(r *report) {
 			if !state.Copied.IsZero() {
 				what += " of about " + formatMinute(state.Copied)
 			}
-			r.say(problem.StoreRestored, s.Name(), st.describeReturn()+" When you have seen to all this, "+confirmStores, "%s", what)
+			r.say(problem.StoreRestored, s.Name(), st.describeReturn()+" When you have checked all this, "+confirmStores, "%s", what)
 		}
 	}
 	if st.mayLackTenants() {
-		r.say(problem.StoreEmpty, "", "At the first start that is as it should be. Otherwise stop Sluice and mount the disk: mail for tenants of the API is rejected meanwhile.",
-			"The stores had nothing when Sluice started, so it knows no tenant of the API")
+		r.say(problem.StoreEmpty, "", "That is normal at the first start. Otherwise stop Sluice and mount the disk: mail for tenants of the API is rejected meanwhile.",
+			"The stores were empty when Sluice started, so it knows no tenant of the API")
 	} else if stores := st.marks.Stores(); len(stores) > 0 && !stores[0].State().Empty.IsZero() && st.site.HasModel() {
-		r.say(problem.StoreEmpty, "", "At the first start that is as it should be. Otherwise stop Sluice and mount the disk: the model reads their mail meanwhile.",
-			"The stores had nothing when Sluice started, so it knows of no tenants who have turned the language model off in the console")
+		r.say(problem.StoreEmpty, "", "That is normal at the first start. Otherwise stop Sluice and mount the disk: the model reads their mail meanwhile.",
+			"The stores were empty when Sluice started, so it knows of no tenants who have turned the language model off in the console")
 	}
 }
 

@@ -335,7 +335,7 @@ func TestNewStoresAreNoAnswer(t *testing.T) {
 func TestEmptyAndEmptiedFolder(t *testing.T) {
 	s := newStoredSite(t)
 	s.start(0)
-	s.wantIn("empty", s.shown(), "The stores had nothing when Sluice started", `reason="empty"} 1`)
+	s.wantIn("empty", s.shown(), "The stores were empty when Sluice started", `reason="empty"} 1`)
 	s.ask(addShop, "portal")
 	s.wantIn("with a tenant", s.shown(), "!had nothing")
 	all, _ := filepath.Glob(s.folder + "/*")

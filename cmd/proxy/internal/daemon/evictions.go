@@ -51,6 +51,6 @@ func (w *evictionWatch) problems(now time.Time) []problem.Problem {
 	return []problem.Problem{{
 		Code: problem.RedisEvicting, What: "Redis is full, and evicts keys",
 		Remedy: "Senders may be greylisted again, and without a store, list entries and reports may be lost. " +
-			"Raise its maxmemory. This line goes an hour after the last eviction.",
+			"Raise its maxmemory. This warning clears an hour after the last eviction.",
 	}}
 }

@@ -123,21 +123,21 @@ func reportServer(r *report, s flow.Server, tlsFault string, routes *flow.Routes
 	if s.Private {
 		peer.State = "Private address"
 		r.add(down, effect+"If the server is right, name it in the route in the configuration file. If not, choose another under Settings.",
-			"%s gets no mail: an admin chose it for the %s, and its address is a private one", s.Address, peer.Detail)
+			"The mail server %s gets no mail: an admin chose it for the %s, and its address is a private one", s.Address, peer.Detail)
 	} else if tlsFault != "" {
 		peer.State = "No secure connection"
 		r.add(down, effect+"Correct the server's TLS, or choose a less strict tls for the "+peer.Detail+`: "may" needs no STARTTLS. `+
-			`"sluice check-config --connect" names the setting.`, "%s answers, but gets no mail: %s", s.Address, tlsFault)
+			`"sluice check-config --connect" names the setting.`, "The mail server %s answers, but gets no mail: %s", s.Address, tlsFault)
 	} else if s.Refusal != "" {
 		peer.State = "Refuses sessions"
-		r.add(down, effect+"The server's own log says more.", `%s refuses every session: it says "%s"`, s.Address, flow.QuoteReply(s.Refusal))
+		r.add(down, effect+"The server's own log says more.", `The mail server %s refuses every session: it says "%s"`, s.Address, flow.QuoteReply(s.Refusal))
 	} else {
 		peer.State = "No answer"
 		remedy := effect + "Start the server again, or remove it from the route."
 		if i := slices.IndexFunc(r.Problems, func(p problem.Problem) bool { return p.Cause == down.Key() }); i >= 0 {
 			remedy = r.Problems[i].Remedy // the spool's
 		}
-		r.add(down, remedy, "%s has not answered since %s", s.Address, problem.Clock(s.Since, time.Now().UTC()))
+		r.add(down, remedy, "The mail server %s has not answered since %s", s.Address, problem.Clock(s.Since, time.Now().UTC()))
 	}
 }
 

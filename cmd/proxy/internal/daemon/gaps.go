@@ -14,7 +14,7 @@ func reportGaps(l *assemble.Loaded, inForce *policy.Snapshot, r *report) {
 	if tenant, found := findUnsetForwarding(l); found && !setsForwarding(inForce) {
 		place := ""
 		if tenant != "" {
-			place = " for the tenant " + tenant + ", or at the top level"
+			place = " for the tenant " + tenant + ", or for all tenants"
 		}
 		r.say(problem.ConfigAdvice, "outgoing.sender", `Your server bounces what an alias, a .forward file or a Sieve rule sends to another domain, unless outgoing mail is in shadow mode. `+
 			`Write "rules: {outgoing.sender: {off: true}}" under "outgoing"`+place+`, and reload; a forged From still gets no signature. `+

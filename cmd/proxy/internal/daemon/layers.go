@@ -16,8 +16,8 @@ func describeLayers(l site.Config, learner *learning.Learner, greylists bool) []
 		return e.Type == string(antivirus.TypeClamd) || e.Type == string(antivirus.TypeICAP)
 	})
 	reports := console.Layer{
-		Name: "reports", Title: "Reports", On: l.Reports.Spam != "" || l.Reports.Token != "" || len(l.Reports.Traps) > 0,
-		How:     "Users have no address to which they can forward spam. Name one in a domain of its own, whose MX is Sluice.",
+		Name: "reports", Title: "Spam reports", On: l.Reports.Spam != "" || l.Reports.Token != "" || len(l.Reports.Traps) > 0,
+		How:     "Users have no address to which they can forward spam. Choose one in a separate domain, whose MX is Sluice.",
 		Setting: "reports: {spam: spam@reports.example.test}", Page: "docs/training.md#report-spam",
 	}
 	if l.Fingerprint.Memory == 0 {
@@ -37,7 +37,7 @@ func describeLayers(l site.Config, learner *learning.Learner, greylists bool) []
 		},
 		{
 			Name: "antivirus", Title: "Antivirus", On: scans,
-			How:     "No message is scanned for viruses. Run clamd or an ICAP service, and name it.",
+			How:     "No message is scanned for viruses. Start clamd and run “sluice setup --clamd=yes --apply”, or add a scanner to the configuration file.",
 			Setting: `antivirus: {engines: [{name: clamav, address: "unix:/run/clamav/clamd.ctl"}]}`, Page: "docs/scanners.md",
 		},
 		{

@@ -146,7 +146,7 @@ func (t *teacher) listLearningProblems() []problem.Problem {
 	}
 	return []problem.Problem{{
 		Code: problem.StateUnsaved, Subject: "learning",
-		What:   fmt.Sprintf("What was learned may not outlast a restart of all pods: %s.", err),
+		What:   fmt.Sprintf("Training data may be lost if all pods restart: %s.", err),
 		Remedy: "Learning goes on in memory, and catches up when the store works again.",
 	}}
 }
@@ -165,17 +165,17 @@ func describeLearning(l site.Config, learner *learning.Learner) console.Layer {
 	layer.State = fmt.Sprintf("The learned score counts. It rests on %d examples of good mail and %d of spam.", s.Good, s.Spam)
 	switch {
 	case s.TagsAlone:
-		layer.State += " It has proven itself on them, and tags a stranger's mail alone where it is sure."
+		layer.State += " It is accurate enough to tag a stranger's mail without another rule."
 		return layer
 	case s.Counts:
-		layer.State += " It does not tag mail alone: that takes 100 good examples, and spam that stands clear of them."
+		layer.State += " It does not tag mail alone: that takes 100 good examples, and spam that clearly differs from them."
 		return layer
 	}
 	layer.State = "The learned score does not count yet. " + s.Lack
 	if l.Auth.Enabled {
-		layer.State += " Good examples come from known senders and reports of ham, spam from stopped mail, reports and spamtraps."
+		layer.State += " Good examples come from known senders and “Not spam” reports, spam from stopped mail, reports and spamtraps."
 	} else {
-		layer.State += " Without auth.enabled no sender is known, so good examples come only from reports of ham."
+		layer.State += " Without auth.enabled no sender is known, so good examples come only from “Not spam” reports."
 	}
 	layer.State += ` "sluice learn" takes both from the mail that you already have.`
 	return layer

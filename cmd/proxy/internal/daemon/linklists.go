@@ -51,9 +51,9 @@ func linkListProblems(lists *linklist.Set) (all []problem.Problem) {
 		if s.Cause == "" {
 			continue
 		}
-		meanwhile := "Mail is judged without it."
+		meanwhile := "Mail is filtered without it."
 		if s.Entries > 0 {
-			meanwhile = fmt.Sprintf("Its edition of %s, with %d entries, is still in use.", s.Confirmed.UTC().Format(linklist.TimeLayout), s.Entries)
+			meanwhile = fmt.Sprintf("The version of %s, with %d entries, is still in use.", s.Confirmed.UTC().Format(linklist.TimeLayout), s.Entries)
 		}
 		all = append(all, problem.Problem{
 			Code: problem.LinkListFailing, Subject: s.List,

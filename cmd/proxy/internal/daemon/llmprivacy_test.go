@@ -119,7 +119,7 @@ func TestWhoIsWorthAskingAbout(t *testing.T) {
 
 func TestNotSpamEndsTheModelsTagForHer(t *testing.T) {
 	s := startModelSite(t, "learned: {online: false}")
-	s.operator().see("GET /status", "The stores had nothing")
+	s.operator().see("GET /status", "The stores were empty")
 	s.move(s.want("llm.spam", "news@club.test", annAtSchool, 1), "ham", annAtSchool)
 	s.want("", "news@club.test", "head@school.test", 2)
 	s.want("llm.spam", "news@club.test", bobAtSchool, 1)

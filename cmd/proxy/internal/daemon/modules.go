@@ -96,7 +96,7 @@ func (m *modules) moduleProblems() (all []problem.Problem) {
 			all = append(all, problem.Problem{
 				Code: problem.DNSListOff, Subject: name,
 				What:   fmt.Sprintf("The DNS list %s does not work, and is not asked for now", name),
-				Remedy: "Mail is judged without it. The log and \"sluice check-config --connect\" say why.",
+				Remedy: "Mail is filtered without it. The log and \"sluice check-config --connect\" say why.",
 			})
 		}
 	}

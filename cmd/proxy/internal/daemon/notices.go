@@ -30,7 +30,9 @@ func openNotices(m *staffMailer, status *statusPage, pod *pod, keeper *keeper, r
 	ways := []noticeWay{{
 		Notifier: &notice.Notifier{
 			Way: notice.ByMail, Pods: pod, Keys: keys, Look: status.lookAgain, Knock: m.knock,
-			Send: func(ctx context.Context, n notice.Notice) bool { return m.sendNotice(ctx, n.Subject(), n.Text()) },
+			Send: func(ctx context.Context, n notice.Notice) bool {
+				return m.sendNotice(ctx, n.Subject(), n.Text(m.site.URL()))
+			},
 		},
 		isOn: func() bool {
 			c := here.Config().Console

@@ -32,7 +32,7 @@ const maxIssuerProblems = 10
 
 // issuerProblems returns the lines about issuers for the status page.
 func issuerProblems(here *site.Site) (all []problem.Problem) {
-	const goes = " This line goes when signing in works again, or an hour after the last failure."
+	const goes = " This warning clears when signing in works again, or an hour after the last failure."
 	failures := here.Issuers().Failures()
 	for _, f := range failures[:min(len(failures), maxIssuerProblems)] {
 		remedy := "People can sign in with a link by mail meanwhile."
@@ -41,13 +41,13 @@ func issuerProblems(here *site.Site) (all []problem.Problem) {
 		}
 		all = append(all, problem.Problem{
 			Code: problem.SignOnFailing, Subject: NameIssuer(f.Issuer, f.Tenant),
-			What: fmt.Sprintf("The identity provider %s signs nobody in: %v", NameIssuer(f.Issuer, f.Tenant), f.Err), Remedy: remedy + goes,
+			What: fmt.Sprintf("Sign-in fails at the identity provider %s: %v", NameIssuer(f.Issuer, f.Tenant), f.Err), Remedy: remedy + goes,
 		})
 	}
 	if more := len(failures) - len(all); more > 0 {
 		all = append(all, problem.Problem{
 			Code: problem.SignOnFailing,
-			What: fmt.Sprintf("More identity providers that sign nobody in: %d", more), Remedy: "The log names them.",
+			What: fmt.Sprintf("More identity providers where sign-in fails: %d", more), Remedy: "The log names them.",
 		})
 	}
 	for _, address := range here.ListLockedOut() {

@@ -87,7 +87,7 @@ func (w *digestWatch) problems() (all []problem.Problem) {
 	}
 	if w.isRejecting && now.Sub(w.rejected) < digestMemory {
 		say("rejected", `The log has the code, under "digest deferred" or "digest refused". The server must take mail from the null sender.`,
-			"No mail server takes the digests; the last attempt was at %s", w.rejected)
+			"No mail server accepts the digests; the last attempt was at %s", w.rejected)
 	}
 	return all
 }

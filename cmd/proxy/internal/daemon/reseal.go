@@ -48,8 +48,8 @@ func openResealing(conf site.Config, storage *storage, archive *tracking.Archive
 				if unfinished[i].Load() {
 					all = append(all, problem.Problem{
 						Code: problem.StoreResealing, Subject: s.Name(),
-						What:   "The store " + s.Name() + " is being sealed anew with the first console.secret",
-						Remedy: "Keep the other secrets until this line is gone. The store must answer, and have room.",
+						What:   "The store " + s.Name() + " is being re-encrypted with the first console.secret",
+						Remedy: "Keep the other secrets until this notice clears. The store must answer, and have room.",
 					})
 				}
 			}

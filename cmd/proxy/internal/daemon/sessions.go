@@ -94,7 +94,7 @@ func openSessions(server mailServer, here *site.Site, log *slog.Logger) service 
 		apply: func(next *site.State) { m.warnDescriptors(next.Config.Limits.Sessions, descriptors) },
 		report: func(_ context.Context, r *report) {
 			if server.SendersHidden() {
-				r.say(problem.ClientsHidden, "", "Have the balancer pass on who connects: docs/cluster.md#load-balancer.", "Nearly all mail comes from one private address, so no sender is judged by its IP address")
+				r.say(problem.ClientsHidden, "", "Have the load balancer pass on each client's IP address: docs/cluster.md#load-balancer.", "Nearly all mail comes from one private address, so no sender is judged by its IP address")
 			}
 		},
 		gauges: func(w io.Writer) {

@@ -52,7 +52,7 @@ func findShortages(fill map[string]float64, refusals map[string]time.Duration) (
 		switch ago, hasRefused := refusals[s.kind]; {
 		case s.refuses && hasRefused && ago < refusalShown:
 			p.What = "The memory for " + s.holds + " has had no room for new entries"
-			p.Remedy += " This line goes two hours after the last such entry."
+			p.Remedy += " This warning clears two hours after the last such entry."
 		case !s.refuses && fill[s.kind] >= nearlyFull:
 			p.What = "The memory for " + s.holds + " is more than 90 % full"
 		default:

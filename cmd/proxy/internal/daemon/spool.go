@@ -102,14 +102,14 @@ func spoolProblems(s spool.Status, routes *flow.Routes, servers []flow.Server) (
 	if s.Stranded > 0 {
 		all = append(all, problem.Problem{
 			Code:   problem.SpoolStranded,
-			What:   "Mail is waiting for an address that another person has got, or a domain that has no route or has moved to another tenant",
+			What:   "Spooled mail cannot be delivered: its address now belongs to another person, or its domain has no route or another tenant",
 			Remedy: fmt.Sprintf(`%d in all. Give the domain back to its tenant until this mail is delivered, pass the mail on with "sluice vault pass", or download it. After 14 days it is quarantined.`, s.Stranded),
 		})
 	}
 	if s.Err != nil {
 		all = append(all, problem.Problem{
 			Code: problem.SpoolUnread,
-			What: "Waiting mail cannot be listed, so none is delivered", Remedy: "No mail is lost. Most stores must answer.",
+			What: "Waiting mail cannot be listed, so none is delivered", Remedy: "No mail is lost. More than half of the stores must answer.",
 		})
 	}
 	return all, isSpooled

@@ -51,10 +51,10 @@ func (p *Proxy) report(ctx context.Context, r *report) {
 	r.Began = p.began
 	r.LastHour, r.Minute = p.recorder.traffic.last(time.Now())
 	if why := p.unready.Load(); why != nil {
-		r.say(problem.PodNotReady, "", "Its log says what it waits for.", "It is not ready: %s", *why)
+		r.say(problem.PodNotReady, "", "Its log says what it waits for.", "A pod is not ready: %s", *why)
 	}
 	if !p.reloadOK.Load() {
-		r.say(problem.ConfigInvalid, "", "Run \"sluice check-config\" on the file; the one before stays in force until it is fixed.", "The configuration file has an error")
+		r.say(problem.ConfigInvalid, "", "Run \"sluice check-config\" on the file; the previous configuration stays in use until it is fixed.", "The configuration file has an error")
 	}
 	reportGaps(p.site.Config().Loaded, p.site.Policy(), r)
 	for _, s := range p.services {
@@ -107,7 +107,7 @@ func (s *statusPage) collect(ctx context.Context, r report) report {
 	s.fill(ctx, &r)
 	members := s.pod.Members()
 	if n := s.pod.Expected(); n > len(members) {
-		r.say(problem.PodMissing, "", missingPodsRemedy(s.site.Config()), "Only %d of %d pods are there", len(members), n)
+		r.say(problem.PodMissing, "", missingPodsRemedy(s.site.Config()), "Only %d of %d pods are running", len(members), n)
 	}
 	if slices.ContainsFunc(members[1:], func(m cluster.Member) bool { return !m.SameConfig(members[0]) }) {
 		r.say(problem.ConfigDiffers, "", `"sluice cluster status" shows which differ. Give them the same file and reload.`, "Not all pods have the same configuration")

@@ -48,10 +48,10 @@ func openTLSPolicy(here *site.Site, certificates *certificates, phase *phase) se
 					remedy = "Publish: " + w.Publish
 				}
 				r.add(problem.Problem{Code: problem.TLSAWrong, Subject: w.Name, Severity: problem.CriticalIf(!w.Works)},
-					remedy, "The TLSA record of %s does not fit: %s", w.Name, w.Problem)
+					remedy, "The TLSA record of %s does not match: %s", w.Name, w.Problem)
 			}
 			for _, w := range here.ListMisfits() {
-				r.say(problem.MTASTSWrong, w.Name, tracking.Sentence(w.Problem), "The MTA-STS policy of %s does not fit", w.Name)
+				r.say(problem.MTASTSWrong, w.Name, tracking.Sentence(w.Problem), "The MTA-STS policy of %s does not match", w.Name)
 			}
 		},
 		gauges: func(w io.Writer) { metrics.WriteGaugeUint64(w, "sluice_tls_records_wrong", uint64(len(*wrong.Load()))) },

@@ -42,7 +42,7 @@ func watchMailLeft(stores store.Set, log *slog.Logger) service {
 			}
 			return []problem.Problem{{
 				Code: problem.SpoolStranded, Subject: "vault.key",
-				What: sayMailLeft, Remedy: "Its senders have had a 250. Put vault.key back and restart, until no mail waits. The routes need no spool for that.",
+				What: sayMailLeft, Remedy: "Sluice has accepted this mail, so nobody will send it again. Put vault.key back and restart, until no mail waits. The routes need no spool for that.",
 			}}
 		},
 		gauges: func(w io.Writer) {

@@ -36,17 +36,17 @@ func vaultProblems(s vault.Status, now time.Time) (all []problem.Problem) {
 			"The key of %s in the vault is missing", count(s.KeyMissing, "message", "messages"))
 	}
 	if s.Refused > 0 {
-		say(problem.VaultRefusing, "", "No mail is lost: it waits with its senders. Most stores must answer, and have room.",
+		say(problem.VaultRefusing, "", "No mail is lost: it waits with its senders. More than half of the stores must answer, and have room.",
 			"%s not be stored in the vault, the last at %s", count(s.Refused, "message could", "messages could"), formatMinute(s.LastRefused))
 		fade(s.LastRefused)
 	}
 	if s.Uncopied > 0 {
-		say(problem.VaultUncopied, "", "This mail cannot be restored. Most stores must answer, and have room. The count ends after a day without a failure.",
+		say(problem.VaultUncopied, "", "This mail cannot be restored. More than half of the stores must answer, and have room. The count ends after a day without a failure.",
 			"%s delivered without a copy, the last at %s", count(s.Uncopied, "message was", "messages were"), formatMinute(s.LastUncopied))
 		fade(s.LastUncopied)
 	}
 	if s.NeverExpire > 0 {
-		say(problem.VaultUndelivered, "", "It had a 250, and its sender was not told. Release, download or delete it under Quarantine.",
+		say(problem.VaultUndelivered, "", "Sluice had accepted it, and has sent no bounce. Release, download or delete it under Quarantine.",
 			"%s not be delivered after waiting for a server", count(s.NeverExpire, "message could", "messages could"))
 	}
 	if s.Damaged > 0 {

@@ -113,7 +113,7 @@ func (c *Addition) findItems(ctx context.Context, text string) (items []listItem
 
 	presets := slices.DeleteFunc(p.answers.listPresets(), func(name string) bool {
 		draft, err := loadDraft("dns_lists: [{preset: " + name + "}]") // under another name, or with a key, it would count twice
-		return err == nil && slices.ContainsFunc(conf.DNSLists, func(l config.DNSList) bool { return l.Zone == draft.DNSLists[0].Zone || strings.HasPrefix(l.Preset, name) })
+		return err == nil && slices.ContainsFunc(conf.DNSLists, func(l config.DNSList) bool { return l.Zone == draft.DNSLists[0].Zone || l.Preset == name })
 	})
 	resolver, spare := h.DNS, h.OwnResolver
 	if len(conf.DNS.Servers) > 0 { // somebody has chosen these

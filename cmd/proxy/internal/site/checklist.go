@@ -66,10 +66,10 @@ func (s *Site) TestRecipients(ctx context.Context, domain string) backend.Check 
 	}
 	switch {
 	case reply.Class() == 2 && in.LacksMailbox(unknown):
-		return say(true, "The server of %s answers. The list of mailboxes says who exists.", domain)
+		return say(true, "The server of %s answers. Sluice checks recipients against the list of mailboxes.", domain)
 	case reply.Class() == 2:
 		c := say(false, "The server of %s accepts mail for addresses that do not exist, and its bounces would be backscatter. "+
-			"Have it reject them, or let the list of mailboxes say who exists.", domain)
+			"Have it reject them, or let Sluice check recipients against the list of mailboxes.", domain)
 		c.Link = "/mailboxes?owner=" + domain
 		return c
 	case reply.Class() != 5:
@@ -77,9 +77,9 @@ func (s *Site) TestRecipients(ctx context.Context, domain string) backend.Check 
 	}
 	// A server that does not know the domain rejects unknown recipients, too.
 	known := slices.DeleteFunc(slices.Clone(s.Operators()), func(address string) bool { return policy.DomainOf(address) != domain })
-	known = append(known[:min(len(known), 1)], "postmaster@"+domain)
+	known = slices.Compact(append(known[:min(len(known), 1)], "postmaster@"+domain))
 	if !slices.ContainsFunc(known, func(address string) bool { return s.Takes(ctx, address) }) {
-		return say(false, "The server of %s answers, but does not accept mail for %s either. To an unknown address it says: %s", domain, strings.Join(known, " or "), said)
+		return say(false, "The server of %s answers, but does not accept mail for %s. Check that it knows the domain. Its reply for an unknown address: %s", domain, strings.Join(known, " or "), said)
 	}
 	return say(true, "The server of %s answers, and rejects unknown recipients.", domain)
 }

@@ -27,13 +27,13 @@ func (s *Site) QuestionProblems() (all []problem.Problem) {
 		open[q.Tenant]++
 	}
 	for _, tenant := range slices.Sorted(maps.Keys(open))[:min(len(open), maxAsking)] {
-		what := "A mailbox of " + tenure.NameOf(tenant) + " may have a new holder, and gets nothing of the earlier one"
+		what := "Is a returning address the same person?"
 		if n := open[tenant]; n > 1 {
-			what = fmt.Sprintf("%d mailboxes of %s may have new holders, and get nothing of the earlier ones", n, tenure.NameOf(tenant))
+			what = fmt.Sprintf("Are %d returning addresses the same people?", n)
 		}
 		all = append(all, problem.Problem{
 			Code: problem.MailboxInDoubt, Subject: policy.TenantOwner + tenant, Tenant: tenant, What: what,
-			Remedy: "An admin has to say whether it is the same person: open Mailboxes, and then Who is who. New mail is not affected.",
+			Remedy: "Until an admin answers under Who is who, the mailbox has none of its earlier mail and settings. New mail is not affected.",
 		})
 	}
 	return all
