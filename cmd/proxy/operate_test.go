@@ -60,7 +60,7 @@ func TestExplain(t *testing.T) {
 	client.Quit()
 	smtptest.Await(t, patience, "the entry that has stopped "+id, func() bool {
 		_, out, _ := command(t, "", "explain", id, "--admin", admin)
-		return strings.Contains(out, "It is blocked for b@y.test by the entry blocked.test (top level).")
+		return strings.Contains(out, "It is blocked for b@y.test by the entry blocked.test (global).")
 	})
 	for _, c := range []struct {
 		args []string

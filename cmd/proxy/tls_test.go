@@ -145,13 +145,13 @@ shutdown: {delay: 0}
 	smtptest.Await(t, patience, "the metric", func() bool { return strings.Contains(get("/metrics"), "sluice_tls_records_wrong 1") })
 	has("the domain", get("/api/v1/domains/y.test"), `"tls":[{"purpose":"MTA-STS","type":"TXT","name":"_mta-sts.y.test","value":"","state":"wrong"`,
 		`"name":"_25._tcp.mx.test","value":"`+strings.TrimSpace(strings.TrimPrefix(record, "_25._tcp.mx.test. IN TLSA "))+`","state":"wrong"`)
-	has("the status", get("/api/v1/status"), "Publish: "+strings.TrimSpace(record), "The MTA-STS policy of y.test does not fit")
+	has("the status", get("/api/v1/status"), "Publish: "+strings.TrimSpace(record), "The MTA-STS policy of y.test does not match")
 
 	names.Set(t, host, record)
 	check(exitDone, "TLSA of mx.test: fits")
 	askAdmin(t, admin, "POST", "/-/reload", "")
 	smtptest.Await(t, patience, "the end of it", func() bool { return strings.Contains(get("/metrics"), "sluice_tls_records_wrong 0") })
-	if status := get("/api/v1/status"); strings.Contains(status, "does not fit") {
+	if status := get("/api/v1/status"); strings.Contains(status, "does not match") {
 		t.Error(status)
 	}
 }

@@ -337,7 +337,7 @@ func TestEmptyAndEmptiedFolder(t *testing.T) {
 	s.start(0)
 	s.wantIn("empty", s.shown(), "The stores were empty when Sluice started", `reason="empty"} 1`)
 	s.ask(addShop, "portal")
-	s.wantIn("with a tenant", s.shown(), "!had nothing")
+	s.wantIn("with a tenant", s.shown(), "!were empty")
 	all, _ := filepath.Glob(s.folder + "/*")
 	for _, name := range all {
 		os.Rename(name, filepath.Join(t.TempDir(), "gone"))
@@ -417,7 +417,7 @@ func TestStolenSecretCanGoAtOnce(t *testing.T) {
 	next := strings.Repeat("n", 32)
 	s.secrets = next + ", " + s.secrets
 	s.start(0)
-	s.await("sealing", func() bool { return !strings.Contains(s.shown(), "sealed anew") })
+	s.await("sealing", func() bool { return !strings.Contains(s.shown(), "re-encrypted") })
 	s.secrets = next
 	s.start(0)
 	s.ask("GET /mail", "ann@shop.test")

@@ -114,7 +114,7 @@ func tellMessage(a remedy.Adviser, o *tracking.Outcome) MessageStory {
 		}
 		switch block, level := one.FindEntry(policy.RuleBlock); {
 		case one.Listing() == policy.Blocked:
-			note("It is blocked for "+one.Mailbox+" by the entry "+block+" ("+level+").", "")
+			note("It is blocked for "+one.Mailbox+" by the entry "+block+" ("+strings.Replace(level, "top level", "global", 1)+").", "")
 		case one.Listing() == policy.Unlisted && len(one.Obstacles()) == 0 && len(entries) > 0:
 			note("To let it through, add to the settings of "+one.Mailbox, fmt.Sprintf("allow: [%q]", entries[0]))
 			note(remedy.Warn(entries[0]), "")
