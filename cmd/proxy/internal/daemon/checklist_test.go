@@ -191,7 +191,7 @@ func TestSecondDomainSignsAsItsDigest(t *testing.T) {
 		return json.Unmarshal(h.ops.want(http.StatusOK, "GET /mail?from=pat@far.test"), &list) == nil && len(list.Mail) > 0
 	})
 	name := h.site.Plan("bob@all.test").Title
-	for path, want := range map[string]string{"/e/": ">" + name + "</p>", "/mail/": "Kind regards\n" + name} {
+	for path, want := range map[string]string{"/e/": ">" + name + "</p>", "/mail/": "Kind regards<br>" + name} {
 		if page := open(path + list.Mail[0].ID); name != "all.test" || !strings.Contains(page, want) {
 			t.Errorf("no %q in %s", want, page)
 		}

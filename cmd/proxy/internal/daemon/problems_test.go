@@ -45,6 +45,9 @@ func TestStatusCommandAndGaugeAgree(t *testing.T) {
 		if reply := h.sendFrom("127.0.0.1", "in", "a@x.test", "b@y.test", "Subject: Hello\r\n\r\nHello\r\n"); !strings.Contains(reply, c.reply+" ") {
 			t.Errorf("%+v: %s", c, reply)
 		}
+		if c.reply == "250" { // the transaction is recorded after its reply
+			smtptest.Await(t, smtptest.Patience, "the delivery", h.site.HasDelivered)
+		}
 		h.status.collect(t.Context(), report{isTimed: true})
 		if !strings.Contains(callAdmin(h.Proxy, "GET /metrics", "").Body.String(), fmt.Sprintf("sluice_problem{code=%q} 1", c.code)) {
 			t.Errorf("%+v: the gauge is not 1", c)
