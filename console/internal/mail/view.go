@@ -156,6 +156,9 @@ func storedPath(on *heldmail.Shelf, s *story, rcpt string) string {
 	return on.Path + "?" + fields.Encode()
 }
 
+// maxCopyLinks is for how many recipients a page links to their copies: 8.
+const maxCopyLinks = 8
+
 // StoredOf returns the links to a story's waiting message, or to its copies.
 func (v *view) StoredOf(s *story) (links []storedLink) {
 	if s.Outgoing != nil {
@@ -166,7 +169,7 @@ func (v *view) StoredOf(s *story) (links []storedLink) {
 	}
 	for _, to := range s.To {
 		delivered := s.Ending == tracking.Delivered || s.Ending == tracking.Marked
-		if len(links) < web.MaxChoices && delivered && to.Code/100 == 2 && to.Verdict == "" && v.IsAddress(to.Address) && v.KeepsCopies(to.Address) {
+		if len(links) < maxCopyLinks && delivered && to.Code/100 == 2 && to.Verdict == "" && v.IsAddress(to.Address) && v.KeepsCopies(to.Address) {
 			links = append(links, storedLink{storedPath(heldmail.CopyShelf, s, to.Address), "Show the copy for " + to.Address})
 		}
 	}

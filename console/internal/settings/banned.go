@@ -171,7 +171,7 @@ func (c *Pages) changeBannedBox(q *web.Call, owner string) (any, error) {
 		box.Wrong, box.Typed = wrong, q.PostForm.Get("add")
 		return page, err
 	}
-	box.Saved, box.Added, box.Removed = c.gate.Saved(q, web.Note{Head: "Saved"}), strings.Join(add, "\n"), strings.Join(remove, "\n")
+	box.Saved, box.Added, box.Removed = c.confirmSaved(q, owner), strings.Join(add, "\n"), strings.Join(remove, "\n")
 	if box.Doubts = doubts; k == banlist.Link {
 		for _, doubt := range c.doubtLinks(owner, add) {
 			box.Doubts = append(box.Doubts, strings.SplitN(doubt, ": ", 2))

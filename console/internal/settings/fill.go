@@ -79,7 +79,7 @@ func (c *Pages) saveSection(q *web.Call, owner, section string) (any, error) {
 }
 
 func (c *Pages) confirmSaved(q *web.Call, owner string) *web.Note {
-	return c.gate.Saved(q, web.Note{Head: "Saved for " + c.setup.NameOwner(owner)})
+	return c.gate.Saved(q, web.Note{Head: c.gate.SavedFor(q, owner)})
 }
 
 // showError puts an error beside its field, or else above the form.

@@ -3,7 +3,6 @@ package web
 import (
 	"net/http"
 	"regexp"
-	"slices"
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
@@ -49,50 +48,6 @@ func (c *Rights) Owner(p *Person, text string) (owner string, err error) {
 	return owner, nil
 }
 
-// A Choice is an owner whose lists or settings a page offers to open.
-type Choice struct {
-	Owner, Name string
-	Here        bool // the page shows this one
-}
-
-// MaxChoices limits the owners offered besides the one shown. Others can be opened by name.
-const MaxChoices = 8
-
-// Choices returns the owners that a page offers to p, his own mailbox first. here is the owner that
-// the page shows; "": none yet.
-func (c *Rights) Choices(p *Person, here string) (all []Choice) {
-	add := func(owner, name string) {
-		if len(all) < MaxChoices || owner == here {
-			all = append(all, Choice{owner, name, owner == here})
-		}
-	}
-	if p.Mailbox != "" {
-		add(p.Mailbox, "Only me")
-	}
-	for t := range c.TenantsOf(p) {
-		if len(all) >= MaxChoices {
-			break
-		}
-		if t.Name != "" { // before its domains, as only tenants have admins
-			add(policy.TenantOwner+t.Name, TitleOf(t))
-		}
-		for _, domain := range t.Domains {
-			add(domain, domain)
-		}
-	}
-	if c.Over(p, policy.Everybody) != Nobody {
-		add(policy.Everybody, "Everybody")
-	}
-	if here != "" && !slices.ContainsFunc(all, func(o Choice) bool { return o.Here }) {
-		name := here
-		if tenant, is := strings.CutPrefix(here, policy.TenantOwner); is {
-			name = TitleOf(c.Setup.Tenant(tenant))
-		}
-		add(here, name)
-	}
-	return all
-}
-
 // TitleOf returns a tenant's name for people.
 func TitleOf(t Tenant) string {
 	switch {
@@ -105,9 +60,6 @@ func TitleOf(t Tenant) string {
 	}
 	return t.Name
 }
-
-// Path returns the path of an owner's lists or settings.
-func (o Choice) Path(page string) string { return OwnerPath(page, o.Owner) }
 
 // OwnerOrGroup is Owner for lists and settings, which a group can have too.
 func (c *Rights) OwnerOrGroup(p *Person, text string) (string, error) {
@@ -131,17 +83,4 @@ func withGroupPaths(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
-}
-
-// ChoicesWithGroups is Choices with the first groups of the tenant whose lists or settings a page shows.
-func (c *Rights) ChoicesWithGroups(p *Person, here string) []Choice {
-	all := c.Choices(p, here)
-	tenant, _ := c.Setup.TenantOf(here)
-	all = slices.DeleteFunc(all, func(o Choice) bool { return group.IsOwner(o.Owner) })
-	for i, name := range c.site.GroupNames(tenant) {
-		if owner := group.Owner(tenant, name); (i < MaxChoices || owner == here) && c.Over(p, owner) != Nobody {
-			all = append(all, Choice{owner, name, owner == here})
-		}
-	}
-	return all
 }
