@@ -121,6 +121,7 @@ func (c *Pages) letThrough(q *web.Call) (any, error) {
 		return nil, err
 	}
 	s.Saved = c.gate.Saved(q, web.NoteOfLists(s.Remedies[i].Owner, add, web.Listing{}))
+	s.Saved.Head = c.gate.SavedFor(q, s.Remedies[i].Owner)
 	return s, nil
 }
 
