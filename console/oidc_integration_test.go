@@ -95,7 +95,7 @@ func TestSignOnInChromium(t *testing.T) {
 	press("[value=mail]", it)
 	run(chromedp.Navigate(w.URL + w.mailed(it)))
 	look("staff-by-mail", "To use your other rights")
-	run(chromedp.Navigate(w.URL + "/settings/tenant:school"))
+	run(chromedp.Navigate(w.URL + "/settings/tenant:school?section=staff"))
 	look("staff-refused", "To use your other rights")
 	press(".offer button", it)
 	press("button", it) // at the issuer

@@ -31,10 +31,10 @@ var pictures = []struct {
 	{screen{"release", "", "", "LINK", ""}, 390, 680},
 	{screen{"mail", "user", "help@school.test", "/mail", ""}, 1200, 600},
 	{screen{"review", "user", "it@school.test", toReview + "&open=4F4HGT0NQ0030.1", ""}, 1400, 780},
-	{screen{"story", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ""}, 1000, 876},
-	{screen{"settings", "user", "it@school.test", "/settings/tenant:school", "[value=try]"}, 1000, 736},
-	{screen{"asked", "user", "it@school.test", "/quarantine?open=" + policy.HoldKey("m.okafor@city.test", "Room plan January") + "+ann@school.test", ""}, 1280, 560},
-	{screen{"status", "operator", "", "/status", ""}, 1100, 790},
+	{screen{"story", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ""}, 1280, 876},
+	{screen{"settings", "user", "it@school.test", "/settings/tenant:school", "[value=try]"}, 1280, 736},
+	{screen{"asked", "user", "it@school.test", "/quarantine?open=" + policy.HoldKey("m.okafor@city.test", "Room plan January") + "+ann@school.test", ""}, 1440, 560},
+	{screen{"status", "operator", "", "/status", ""}, 1280, 790},
 }
 
 // TestPictures makes the pictures of the documentation anew, in the folder that SLUICE_PICTURES names.

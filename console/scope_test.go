@@ -16,7 +16,6 @@ func (v *visitor) land(path string) (string, string) {
 	return path, text(r)
 }
 
-
 func readScope(page string) string {
 	return strings.Join(findAll(`Showing</small> <b><bdi>([^<]*)`, page), "")
 }

@@ -166,11 +166,11 @@ func TestNoLimitIsTheZeroTime(t *testing.T) {
 
 func TestPassagesNameWhoHasWhat(t *testing.T) {
 	for want, p := range map[string]Passage{
-		"The tenant a is called b now":                        {Event: Renamed, From: "a", To: "b"},
-		"The tenant b has none of the domains":                {Event: Reused, To: "b"},
-		"The tenant b has its earlier domains again":          {Event: Returned, To: "b"},
+		"The tenant a is called b now":                                {Event: Renamed, From: "a", To: "b"},
+		"The tenant b has none of the domains":                        {Event: Reused, To: "b"},
+		"The tenant b has its earlier domains again":                  {Event: Returned, To: "b"},
 		"x.test has moved from the tenant a to the main organisation": {Event: Moved, Domain: "x.test", From: "a"},
-		"x.test of the tenant a has no route":                 {Event: Dropped, Domain: "x.test", From: "a"},
+		"x.test of the tenant a has no route":                         {Event: Dropped, Domain: "x.test", From: "a"},
 	} {
 		if !strings.Contains(p.String(), want) {
 			t.Errorf("%q lacks %q", p, want)
