@@ -88,7 +88,7 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		Code: rec.Code, Enhanced: rec.Enhanced, Server: rec.Upstream, Reply: rec.Reply,
 		Hold: rec.Hold, HeaderFrom: rec.HeaderFrom, Subject: rec.Subject, Auth: tracking.Auth(rec.Auth),
 		List: s.author(rec.Author.List), Unvouched: rec.Author.Unvouched,
-		Duplicate: rec.Duplicate, ReleaseOf: rec.ReleaseOf, Given: s.address(rec.Given), MessageID: fieldtext.TrimMessageID(rec.MessageID),
+		Duplicate: rec.Duplicate, ReleaseOf: rec.ReleaseOf, Given: s.address(rec.Given), MessageID: fieldtext.TrimMessageID(string(rec.MessageID)),
 	}
 	if rec.Hold == "" {
 		if s.outcome.HeaderFrom, _ = fieldtext.SplitFrom(rec.HeaderFrom); hashed && strings.Contains(s.outcome.HeaderFrom, "@") {

@@ -8,6 +8,7 @@ import (
 
 	"sluice/filter"
 	"sluice/internal/mail/bounce"
+	"sluice/internal/mail/fieldtext"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -72,7 +73,7 @@ type Record struct {
 	Hold       string
 	HeaderFrom string
 	Subject    string
-	MessageID  string // the value of that field, of any message whose header was read; never for a log
+	MessageID  fieldtext.MessageID // of any message whose header was read
 
 	// Sum is equal for all attempts of a message, or zero if its end was not judged. It is a hash of the
 	// content without a key: never for a log or a store.
@@ -148,7 +149,7 @@ func (tx *transaction) makeRecord() *Record {
 		Session: s.info.ID, ID: tx.id, Config: tx.setup.ID, Time: now,
 		Peer: s.info.Peer, Helo: s.helo, TLS: s.info.TLS,
 		From: tx.mail.From, Author: tx.message.authorship.author, Size: tx.message.size, Subject: tx.message.subject,
-		HeaderFrom: tx.message.from, MessageID: tx.message.facts.messageID,
+		HeaderFrom: tx.message.from, MessageID: fieldtext.MessageID(tx.message.facts.messageID),
 		Verdict: e.verdict, Stage: e.stage, Rule: e.rule, Tagged: e.tagged,
 		Code: e.reply.Code, Enhanced: e.reply.Enhanced,
 		Reply:     bounce.FormatReply(e.server),

@@ -2,6 +2,7 @@
 package fieldtext
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"unicode"
@@ -17,6 +18,15 @@ func SplitFrom(from string) (name, address string) {
 	}
 	return strings.Trim(strings.TrimSpace(name), `"`), address
 }
+
+// A MessageID is the value of that field, and so content of a message. fmt, slog and encoders print nothing of it (I6).
+type MessageID string
+
+// Format implements fmt.Formatter.
+func (MessageID) Format(fmt.State, rune) {}
+
+// MarshalText implements encoding.TextMarshaler.
+func (MessageID) MarshalText() ([]byte, error) { return nil, nil }
 
 // MaxMessageID is how much of a Message-ID field is read: 998 bytes, a line (RFC 5322 section 2.1.1).
 const MaxMessageID = 998
