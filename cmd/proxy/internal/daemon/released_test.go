@@ -116,7 +116,7 @@ func TestReleasedLinksAndCookieWork(t *testing.T) {
 		p := startOnBucket(t, r, "bucket", "")
 		showsHeld := func(request, cookie string) bool {
 			w := callAdmin(p, request, cookie)
-			return w.Code == http.StatusOK && strings.Contains(w.Body.String(), "tap@partner.test")
+			return w.Code == http.StatusOK && strings.Contains(strings.ReplaceAll(w.Body.String(), "<b>", ""), "tap@partner.test") // a domain may be bold
 		}
 		if showsHeld("GET /quarantine", "") {
 			t.Error("held mail is shown without a cookie")

@@ -63,7 +63,7 @@ func TestSectionSavesOnlyWhatChanged(t *testing.T) {
 
 	ann := signIn(t, s.Proxy, "user", annAtSchool)
 	save = ann.openForm("/settings/" + annAtSchool)
-	save("full=true&sensitivity=strict", "Saved for "+annAtSchool, "!Greylisting")
+	save("full=true&sensitivity=strict", "<h2>Saved</h2>", "!Greylisting")
 	admin.see("GET /settings/"+annAtSchool, `value="90"`, "!not in use")
 	save("was.reject=15&reject=99", "Not saved", "not change it")
 	admin.openForm(page+"?section=digest")("digest=11:00", "Saved")
