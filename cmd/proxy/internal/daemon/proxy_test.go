@@ -115,7 +115,10 @@ func mustLoad(t *testing.T, s config.Source) *assemble.Loaded {
 	return l
 }
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+// memberlist lets a probe wait out its timeout after Shutdown. A list that still ran would show by its other goroutines.
+func TestMain(m *testing.M) {
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
+}
 
 // startServices starts all but the listeners, until the test ends.
 func startServices(t *testing.T, p *Proxy) {
