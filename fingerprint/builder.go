@@ -1,10 +1,10 @@
 package fingerprint
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"hash"
+	"hash/maphash"
 	"math/bits"
 	"slices"
 	"strings"
@@ -39,8 +39,6 @@ type Builder struct {
 	files  int
 	digest hash.Hash // of all words
 	text   []byte    // of a link
-	linked [][]byte  // texts of links that were hashed, as most links repeat an earlier one
-	store  []byte    // has their octets
 }
 
 // A hashed is the hash of one word.
@@ -57,14 +55,15 @@ type under struct {
 	files    [][16]byte
 	pictures [][16]byte
 	links    []uint64
+	// recent outlasts the message, as most links repeat an earlier one. It has no text.
+	recent [1 << 9]struct{ key, link uint64 }
 }
 
-// storeSize is the room for texts of links that were hashed: 4 KiB. Others are hashed each time.
-const storeSize = 4 << 10
+// recentSeed keeps senders from choosing links with the same key in under.recent.
+var recentSeed = maphash.MakeSeed()
 
 func newBuilder(seeds []*Seed, release func(*Builder)) *Builder {
 	b := &Builder{seeds: seeds, under: make([]under, len(seeds)), release: release, digest: sha256.New()}
-	b.store = make([]byte, 0, storeSize)
 	for i, s := range seeds {
 		b.under[i].mac = newMAC(s)
 	}
@@ -78,7 +77,6 @@ func (b *Builder) reset() {
 	b.reader.n, b.reader.skip, b.reader.cut, b.reader.quoted = 0, false, b.reader.cut[:0], false
 	b.reader.size, b.reader.count = 0, 0
 	b.digest.Reset()
-	b.linked, b.store = b.linked[:0], b.store[:0]
 	for i := range b.under {
 		u := &b.under[i]
 		u.text.reset()
@@ -177,19 +175,16 @@ func (b *Builder) takesLinks() bool {
 }
 
 func (b *Builder) link() {
-	if slices.ContainsFunc(b.linked, func(text []byte) bool { return bytes.Equal(text, b.text) }) {
-		return
-	}
-	if n := len(b.store); n+len(b.text) <= storeSize {
-		b.store = append(b.store, b.text...)
-		b.linked = append(b.linked, b.store[n:])
-	}
+	key := maphash.Bytes(recentSeed, b.text)
 	for i := range b.under {
 		u := &b.under[i]
-		sum := u.mac.of(ofLink, b.text)
-		h := binary.BigEndian.Uint64(sum[:])
-		if len(u.links) < mostLinks && !slices.Contains(u.links, h) {
-			u.links = append(u.links, h)
+		slot := &u.recent[key%uint64(len(u.recent))]
+		if slot.key != key {
+			sum := u.mac.of(ofLink, b.text)
+			slot.key, slot.link = key, binary.BigEndian.Uint64(sum[:])
+		}
+		if len(u.links) < mostLinks && !slices.Contains(u.links, slot.link) {
+			u.links = append(u.links, slot.link)
 		}
 	}
 }

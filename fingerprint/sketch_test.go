@@ -2,8 +2,11 @@ package fingerprint
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/hex"
+	"fmt"
 	"reflect"
+	"slices"
 	"testing"
 )
 
@@ -57,5 +60,23 @@ func TestSketchStays(t *testing.T) {
 		"51f5d1d072f5fffef4fa13ba0a5957f6f465cb43b08f3876a4e80e176cacdb19b13aba5de530fe1389a117436e"
 	if hex.EncodeToString(got) != want {
 		t.Errorf("sketch %x\nwant   %s", got, want)
+	}
+}
+
+func TestLinksOfEarlierMessagesChangeNoHash(t *testing.T) {
+	seeds := []*Seed{{1}, {2}}
+	b := newBuilder(seeds, func(*Builder) {})
+	for i := range 4 * len(b.under[0].recent) {
+		host := fmt.Sprintf("h%d.shop.test", i%700)
+		b.Link("shop.test", host, "https://"+host+"/")
+		b.Link("shop.test", host, "https://"+host+"/")
+		s := b.Finish()
+		b.Close()
+		for k, got := range [][]uint64{s.Links, s.feeds[0].Links} {
+			domain, page := newMAC(seeds[k]).of(ofLink, []byte("shop.test")), newMAC(seeds[k]).of(ofLink, []byte(host))
+			if want := []uint64{binary.BigEndian.Uint64(domain[:]), binary.BigEndian.Uint64(page[:])}; !slices.Equal(got, want) {
+				t.Fatalf("message %d, seed %d: %x, want %x", i, k, got, want)
+			}
+		}
 	}
 }
