@@ -164,9 +164,15 @@ func decideAmong(all ...*Sought) (Listing, *Sought, match) {
 // senderPart returns the sender part of an entry that matches s.
 func (s *Sought) senderPart(m match) []byte { return s.address[len(s.address)-int(m.sender):] }
 
+func (l lists) hasEntries() bool {
+	l = l.now()
+	has := func(l *List) bool { return l != nil && len(l.senders)+len(l.networks) > 0 }
+	return has(l.allow) || has(l.block)
+}
+
 // listed returns what the lists say about an Origin, and the level that decided, or "".
 func listed(levels []lists, o Origin) (found Listing, level string) {
-	if len(levels) == 0 {
+	if !slices.ContainsFunc(levels, lists.hasEntries) {
 		return Unlisted, ""
 	}
 	for _, m := range o.Coauthors {

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/internal/mail/lookalike"
+	"sluice/internal/parse/byteset"
 )
 
 // A language is known by its usual words. Pieces would not do: related languages share most of theirs.
@@ -67,10 +68,14 @@ func (m *Model) countUsual(text []byte) (usual [mostLanguages]int, words int) {
 	return usual, words
 }
 
+var beyondASCII = byteset.Where(func(c byte) bool { return c >= 0x80 })
+
 // countAccents returns the number of octets that can be the first of an accent, or of a Latin letter that has one.
 func countAccents(text []byte) (n int) {
-	for _, c := range text {
-		if c >= 0xC3 && (c <= 0xCD || c == 0xE1) {
+	for i := 0; i < len(text); i++ {
+		if c := text[i]; c < 0x80 {
+			i += beyondASCII.Find(text[i+1:])
+		} else if c >= 0xC3 && (c <= 0xCD || c == 0xE1) {
 			n++
 		}
 	}

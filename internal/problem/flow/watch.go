@@ -77,10 +77,12 @@ func New(c Config) *Watch {
 
 // findHistory returns that of a place, which may be new. w.mu is held.
 func (w *Watch) findHistory(at place) *history {
-	if w.places[at] == nil {
-		w.places[at] = new(history)
+	h := w.places[at]
+	if h == nil {
+		h = new(history)
+		w.places[at] = h
 	}
-	return w.places[at]
+	return h
 }
 
 // Record counts a transaction that has ended.
@@ -103,13 +105,14 @@ func (w *Watch) recordDelivery(a attempt, r *stream.Record) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.places[a.place] == nil && len(w.places) >= mostPlaces {
+	if isNew := w.places[a.place] == nil; isNew && len(w.places) >= mostPlaces {
 		a.Domain = otherDomains
-	} else if w.places[a.place] == nil && w.troubled[a.others()] != nil { // its failures were counted there
+	} else if isNew && w.troubled[a.others()] != nil { // its failures were counted there
 		w.places[a.others()].noteDelivered(r.Time)
 	}
-	for _, at := range [...]place{a.place, a.route(), a.server(), a.site()} {
-		w.findHistory(at).addDelivery(a, w.findHistory(a.server()), wasKnown, r.Time)
+	server := w.findHistory(a.server())
+	for _, h := range [...]*history{w.findHistory(a.place), w.findHistory(a.route()), server, w.findHistory(a.site())} {
+		h.addDelivery(a, server, wasKnown, r.Time)
 	}
 }
 
