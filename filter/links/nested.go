@@ -258,7 +258,7 @@ var redirectors = []struct{ host, path string }{
 func redirects(h *knownHost, rest string) bool {
 	isKnown := h.form != 0
 	for _, r := range redirectors {
-		isKnown = isKnown || strings.HasPrefix(rest, r.path) && (r.host == "" || h.isAt(r.host))
+		isKnown = isKnown || strings.HasPrefix(rest, r.path) && h.name != "" && (r.host == "" || h.isAt(r.host))
 	}
 	if !isKnown {
 		return false
