@@ -99,3 +99,29 @@ func TestPodThatDoesNotAnswer(t *testing.T) {
 		t.Errorf("a message that the pod may have: %d", r.Code)
 	}
 }
+
+// A lateMail has a pod that misses the first question.
+type lateMail struct {
+	Mail
+	wasAsked bool
+}
+
+func (m *lateMail) Get(ctx context.Context, id string, owners ...string) (*tracking.Outcome, []tracking.Pod) {
+	if !m.wasAsked {
+		m.wasAsked = true
+		return nil, []tracking.Pod{gone}
+	}
+	return m.Mail.Get(ctx, id, owners...)
+}
+
+func TestFailedLookUpDoesNotWidenTheScope(t *testing.T) {
+	w := newWorld(t)
+	w.fill()
+	w.setMail(&lateMail{Mail: w.Mail})
+	v := w.as("user", "help@school.test")
+	for _, want := range []int{http.StatusServiceUnavailable, http.StatusOK} {
+		if r := v.get("/mail/4F4HGT0NQ0Y6G.1?owner=ann@school.test"); r.Code != want || strings.Contains(text(r), "tom@school.test") {
+			t.Errorf("%d, want %d and no other recipient than Ann", r.Code, want)
+		}
+	}
+}

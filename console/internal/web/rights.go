@@ -221,16 +221,13 @@ func (c *Rights) ReachOf(p *Person) (owners []string) {
 // FindOutcome returns the outcome of a message that the visitor may see. If it has recipients in the scope, it has
 // only those, so that a button does nothing for others.
 func (c *Rights) FindOutcome(q *Call, id string) (*tracking.Outcome, error) {
-	if q.Scope != "" {
-		if o, _ := c.conf.Mail.Get(q.Context(), id, c.OwnersIn(q.Who, q.Scope)...); o != nil {
+	for _, scope := range slices.Compact([]string{q.Scope, ""}) {
+		switch o, pods := c.conf.Mail.Get(q.Context(), id, c.OwnersIn(q.Who, scope)...); {
+		case o != nil:
 			return o, nil
+		case slices.ContainsFunc(pods, func(p tracking.Pod) bool { return !p.OK }):
+			return nil, errMaybeThere
 		}
-	}
-	switch o, pods := c.conf.Mail.Get(q.Context(), id, c.OwnersOf(q.Who)...); {
-	case o != nil:
-		return o, nil
-	case slices.ContainsFunc(pods, func(p tracking.Pod) bool { return !p.OK }):
-		return nil, errMaybeThere
 	}
 	return nil, ErrNotFound
 }
