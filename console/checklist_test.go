@@ -162,3 +162,15 @@ func TestChecklistSaysWhatIsWrong(t *testing.T) {
 		t.Error(all)
 	}
 }
+
+func TestChecklistOffersTheLanguageModel(t *testing.T) {
+	w := newWorld(t)
+	w.site.shadow = []string{"shadow"}
+	ops := w.as("operator", "")
+	for _, isOn := range []bool{false, true} {
+		w.site.status.Layers = []Layer{{Name: "llm", Title: "Language model", On: isOn}}
+		ops.get("/status")
+		w.status.Wait()
+		ops.wantStatusPage(!isOn, "A language model is optional")
+	}
+}

@@ -192,8 +192,12 @@ func (c *Pages) chooseMailbox(p *web.Person, domains []string) string {
 
 func findMissingScanners(layers []web.Layer) (all []backend.Check) {
 	for _, l := range layers {
-		if !l.On && (l.Name == "lists" || l.Name == "antivirus") {
+		switch {
+		case l.On:
+		case l.Name == "lists" || l.Name == "antivirus":
 			all = append(all, backend.Check{Text: l.How, Copy: l.Setting})
+		case l.Name == "llm": // it leaves no step open
+			all = append(all, backend.Check{OK: true, Text: "A language model is optional. To add one, see “Checks that are off”."})
 		}
 	}
 	return all
