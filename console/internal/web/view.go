@@ -300,13 +300,8 @@ var TLSModes = []MenuItem{
 	{Value: "may", Words: "If the server offers it"}, {Value: "none", Words: "Never"},
 }
 
-// TLSMenu returns the modes. That of the form is selected, or else the saved one.
-func (v *View) TLSMenu(saved string) []MenuItem {
-	if v.Call.PostForm.Has("tls") && v.Call.Form("do") != "reset" {
-		saved = v.Call.Form("tls")
-	}
-	return Choose(TLSModes, saved)
-}
+// TLSMenu returns the modes. That of the form is selected.
+func (v *View) TLSMenu() []MenuItem { return Choose(TLSModes, v.Call.Form("tls")) }
 
 // A Field is the form field of a setting that is one text.
 type Field struct{ Name, Word, Hint, Value, Wrong string }
