@@ -38,11 +38,15 @@ func (m *heapMeter) Open(*filter.Session, *filter.Envelope, *filter.Channel) fil
 	return &meterScanner{m}
 }
 
-// begin collects garbage and starts a new measurement.
-func (m *heapMeter) begin() {
+// begin collects garbage and starts a new measurement. Until the test ends, garbage stays at a quarter of the
+// decoders' 128 MiB. With a fixed percentage it would grow with what other tests have left on the heap.
+func (m *heapMeter) begin(t *testing.T) {
+	const decoders = 128 << 20
 	runtime.GC()
 	m.base.Store(heapNow())
 	m.most.Store(0)
+	before := debug.SetGCPercent(1 + int(25*decoders/(decoders+m.base.Load())))
+	t.Cleanup(func() { debug.SetGCPercent(before) })
 }
 
 // grown returns by how much the heap has grown at most since begin.
@@ -79,12 +83,6 @@ func (m *meterScanner) IsReady() bool                 { return true }
 func (m *meterScanner) Finish(context.Context) error  { m.look(); return nil }
 func (m *meterScanner) Close()                        {}
 
-// collectOften keeps garbage small until the test ends.
-func collectOften(t *testing.T) {
-	before := debug.SetGCPercent(25)
-	t.Cleanup(func() { debug.SetGCPercent(before) })
-}
-
 func cpuTime() time.Duration {
 	var u syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) != nil {
@@ -107,7 +105,6 @@ func TestHostileResources(t *testing.T) {
 	smtptest.Slow(t)
 	smtptest.Unraced(t, "one goroutine, and minutes of packing")
 	smtptest.CheckLeaks(t)
-	collectOften(t)
 	meter := &heapMeter{}
 	s := newHostileScanner(t, fakeEngines(t), filter.Entry{Module: meter})
 	for _, c := range resources() {
@@ -116,7 +113,7 @@ func TestHostileResources(t *testing.T) {
 			if testing.Short() && len(c.Message) > 16<<20 {
 				t.Skip("short: large message")
 			}
-			meter.begin()
+			meter.begin(t)
 			before := cpuTime()
 			j := s.scan(t, c.Message)
 			missing := misses(c.Want, j)
@@ -179,9 +176,8 @@ const (
 // TestHostileAtOnce sends 200 hostile messages at once: memory stays within the
 // common limit, and good mail passes.
 func TestHostileAtOnce(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.CheckLeaks(t)
-	collectOften(t)
 	meter := &heapMeter{}
 	f := startFront(t, nil, 256<<10, func(s *stream.Setup) { s.Limits.Memory = sharedMemory }, filter.Entry{Module: meter})
 	f.unpacking.SetLimit(sharedMemory / assemble.UnpackShare)
@@ -195,7 +191,7 @@ func TestHostileAtOnce(t *testing.T) {
 			messages = append(messages, c.Message)
 		}
 	}
-	meter.begin()
+	meter.begin(t)
 	replies := make(chan string, atOnce)
 	var senders sync.WaitGroup
 	for i := range atOnce {
@@ -211,7 +207,7 @@ func TestHostileAtOnce(t *testing.T) {
 	for r := range replies {
 		counts[r[:min(3, len(r))]]++
 	}
-	t.Logf("replies %v, heap +%d MiB", counts, meter.grown()>>20)
+	t.Logf("replies %v, heap %d + %d MiB", counts, meter.base.Load()>>20, meter.grown()>>20)
 	if counts["250"]+counts["451"]+counts["452"]+counts["550"]+counts["552"] != atOnce {
 		t.Errorf("replies %v", counts)
 	}
