@@ -67,7 +67,7 @@ func f(r *http.Request) {
 }
 
 func TestReportFailsOnHiddenSkips(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	const (
 		skip = `{"Action":"output","Package":"p","Test":"TestX","Output":"    x_test.go:1: REASON\n"}
 {"Action":"skip","Package":"p","Test":"TestX"}

@@ -22,7 +22,7 @@ import (
 // The rules in this file hold for the whole program. Each failure message includes the reason for the
 // rule.
 
-// syntax loads every package of the module with its types, but not its tests.
+// syntax loads every package of the module with its types, but not its tests. That compiles them all.
 var syntax = sync.OnceValues(func() ([]*packages.Package, error) {
 	return packages.Load(&packages.Config{Mode: packages.LoadSyntax | packages.NeedName}, "./...")
 })
@@ -31,8 +31,11 @@ var syntax = sync.OnceValues(func() ([]*packages.Package, error) {
 func load(t *testing.T, mode packages.LoadMode) []*packages.Package {
 	t.Helper()
 	smtptest.Long(t)
-	pkgs, err := syntax()
-	if mode != packages.LoadSyntax {
+	var pkgs []*packages.Package
+	var err error
+	if mode == packages.LoadSyntax {
+		pkgs, err = syntax()
+	} else {
 		pkgs, err = packages.Load(&packages.Config{Mode: mode | packages.NeedName}, "./...")
 	}
 	if err != nil {
@@ -222,6 +225,7 @@ var writers = func() map[string]bool {
 var mayWrite = []string{"bench", "cmd/proxy/internal/setup", "internal/testkit/proxytest", "internal/testkit/smtptest", "store/internal/folder"}
 
 func TestNoCallCanWriteAFile(t *testing.T) {
+	smtptest.Slow(t)
 	const reason = "no content and no address of a message may reach a disk (I6), so the program opens no files for writing"
 	for _, p := range load(t, packages.LoadSyntax) {
 		if slices.Contains(mayWrite, folder(p)) {
@@ -242,6 +246,7 @@ func TestNoCallCanWriteAFile(t *testing.T) {
 var maySeal = []string{"internal/store/sealed", "cluster", "internal/filter/abuse", "internal/problem/flow", "internal/problem/notice", "reports", "store/seal"}
 
 func TestOnlySealedSealsObjects(t *testing.T) {
+	smtptest.Slow(t)
 	const reason = "an object that its table lacks is lost when the secret changes: add a row to kinds, and use sealed.Objects"
 	for _, p := range load(t, packages.LoadSyntax) {
 		seals := false
@@ -258,6 +263,7 @@ func TestOnlySealedSealsObjects(t *testing.T) {
 }
 
 func TestNoSwitchOverActions(t *testing.T) {
+	smtptest.Slow(t)
 	const reason = "it would silently lack a new action: add a column to the table in policy/action.go instead"
 	for _, p := range load(t, packages.LoadSyntax) {
 		for _, f := range p.Syntax {

@@ -40,7 +40,7 @@ func (fakeProvided) CheckClient(_ string, networks []string, _ bool) (parsed []n
 }
 
 func TestProvidedByEveryRoleAndWay(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	w, browsers, _ := newGateWorld(t)
 	w.provideAll()
 	key, _ := signing.MakeKey(signing.RSA)

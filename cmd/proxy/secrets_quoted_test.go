@@ -168,7 +168,7 @@ func listSurroundings(t *testing.T, dir string) map[string]string {
 // A key and a secret go into each setting, in each way. The other kinds go into the first setting of each type, and into
 // the first text of each name.
 func TestNoSettingQuotesASecret(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "one goroutine loads 16,000 files")
 	t.Parallel()
 	dir := t.TempDir()

@@ -126,7 +126,7 @@ func compose(random *rand.Rand) []byte {
 
 // The fuzzer rarely puts two boundaries next to each other. This test does.
 func TestComposedCuts(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	random := rand.New(rand.NewPCG(7, 7))
 	p := new(Parser)
 	for i := range smtptest.Rounds(8000) {

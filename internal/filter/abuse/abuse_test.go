@@ -274,7 +274,7 @@ func TestInventedSendersAreNoFlood(t *testing.T) {
 }
 
 func TestMillionSenders(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	heap := func() int64 {
 		var m runtime.MemStats
 		runtime.GC()

@@ -77,6 +77,7 @@ func TestServerThatGreylistsEverybody(t *testing.T) {
 }
 
 func TestMillionGuessedAddresses(t *testing.T) {
+	smtptest.Slow(t)
 	s := newSite(t, 1, 0)
 	s.repeat(30, time.Second, func(i int) { s.sendTo(i%8, delivered) })
 	measure := func() [4]int { return [...]int{s.mailboxes.Len(), s.deferred.Len(), len(s.labels), len(s.places)} }

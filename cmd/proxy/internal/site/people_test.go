@@ -26,6 +26,7 @@ var firms = flag.Int("firms", 60, "the number of histories in TestNobodyInherits
 //
 // The long form is: go test ./cmd/proxy/internal/site -run NobodyInherits -firms 3000
 func TestNobodyInherits(t *testing.T) {
+	smtptest.Slow(t)
 	smtptest.NeedVirtualTime(t)
 	done := map[string]int{}
 	for seed, failed := *firstLife, 0; seed < *firstLife+*firms && failed < 6; seed++ {
