@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/mail/dnsname"
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
@@ -56,7 +56,7 @@ func (c *Rights) showChooser(q *Call) (any, error) {
 
 // findChoices returns the owners that p may see and whose names contain a text, but no more than one beyond maxChoices.
 func (c *Rights) findChoices(p *Person, scope, text string) (all []choice) {
-	folded := dnsname.Fold(text) // for a domain in U-labels
+	folded := mailaddr.Fold(text) // for U-labels, in a domain or an address
 	has := func(name string) bool {
 		return strings.Contains(strings.ToLower(name), text) || strings.Contains(name, folded)
 	}
