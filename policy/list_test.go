@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 func listOf(t testing.TB, entries ...string) *List {
@@ -438,6 +440,7 @@ func BenchmarkListed(b *testing.B) {
 }
 
 func TestListedDoesNotAllocate(t *testing.T) {
+	smtptest.Slow(t) // it needs inlining
 	l := listOf(t, universe()...)
 	levels, peer := []lists{{allow: l, block: l}, {block: l}}, netip.MustParseAddr("192.0.2.7")
 	m := Mailbox{"A", "x.Y.test"}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"sluice/filter"
+	"sluice/internal/testkit/smtptest"
 )
 
 // A claimant publishes its identities for each sender.
@@ -19,6 +20,25 @@ func (c claimant) CheckSender(_ context.Context, _ *filter.Session, _ *filter.En
 }
 
 func TestRecordAuth(t *testing.T) {
+	runAuthCases(t, func(tx *transaction, r *Record, want RecordAuth) {
+		if tx.recordAuth(r); r.Auth != want {
+			t.Errorf("got %+v, want %+v", r.Auth, want)
+		}
+	})
+}
+
+func TestRecordAuthDoesNotAllocate(t *testing.T) {
+	smtptest.Slow(t) // it needs inlining
+	runAuthCases(t, func(tx *transaction, r *Record, want RecordAuth) {
+		// Other signers need dnsname.Domain, which allocates if two names happen to share a slot of its cache.
+		if n := testing.AllocsPerRun(10_000, func() { tx.recordAuth(r) }); n > 0 && (want.DKIMDomain == "" || want.DKIMDomain == "x.test") {
+			t.Errorf("%+v: %v allocations", want, n)
+		}
+	})
+}
+
+// runAuthCases calls check with transactions whose senders have been checked, and what each record should get.
+func runAuthCases(t *testing.T, check func(tx *transaction, r *Record, want RecordAuth)) {
 	signed := func(result, domain string) filter.Identity {
 		return filter.Identity{Method: "dkim", Result: result, Domain: domain}
 	}
@@ -40,13 +60,7 @@ func TestRecordAuth(t *testing.T) {
 		tx.run.Recipients(t.Context(), []filter.Recipient{{}}) // waits for the check
 		var r Record
 		r.Author.Address.Domain = "x.test"
-		if tx.recordAuth(&r); r.Auth != want {
-			t.Errorf("got %+v, want %+v", r.Auth, want)
-		}
-		// Other signers need dnsname.Domain, which allocates if two names happen to share a slot of its cache.
-		if n := testing.AllocsPerRun(10_000, func() { tx.recordAuth(&r) }); n > 0 && (want.DKIMDomain == "" || want.DKIMDomain == "x.test") {
-			t.Errorf("%+v: %v allocations", want, n)
-		}
+		check(tx, &r, want)
 		tx.run.Close()
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 	"testing"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 var plainText = bytes.Repeat([]byte("Dear reader, this is quite an ordinary line of text.\r\n"), 100)
@@ -22,6 +24,7 @@ func BenchmarkDetect(b *testing.B) {
 }
 
 func TestDetectPlainAllocatesNothing(t *testing.T) {
+	smtptest.Slow(t) // it needs inlining
 	for _, head := range [][]byte{plainText[:HeadSize], plainHTML[:HeadSize]} {
 		if n := testing.AllocsPerRun(100, func() { Detect(head) }); n != 0 {
 			t.Errorf("%v allocations", n)

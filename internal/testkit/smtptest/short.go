@@ -15,8 +15,8 @@ func Long(t testing.TB) {
 	}
 }
 
-// Slow is Long for a test that runs many seeds or cases, or compiles a program: "make test" leaves it to "make slow".
-// It must be the first statement of a test, where .ci/test looks for it.
+// Slow is Long for a test that runs many seeds or cases, compiles a program, or needs inlining: "make test"
+// leaves it to "make slow". The test itself must call it, since .ci/test looks for it there.
 func Slow(t *testing.T) {
 	t.Helper()
 	Long(t)
