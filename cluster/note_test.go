@@ -70,7 +70,8 @@ func TestDeletedNoteStaysDeleted(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		w := newWorld(t)
 		pods := w.grow(2)
-		pods[0].Put(numbering.RetryRegister, key(1), []byte("x"), 24*time.Hour)
+		// It outlives the notes of churnNotes. These may fill its bucket, which then forgets what expires first.
+		pods[0].Put(numbering.RetryRegister, key(1), []byte("x"), 25*time.Hour)
 		time.Sleep(time.Second)
 		w.part(func(a, b *pod) bool { return (a == pods[1]) != (b == pods[1]) })
 		pods[0].Put(numbering.RetryRegister, key(1), nil, 0)
