@@ -27,16 +27,19 @@ var syntax = sync.OnceValues(func() ([]*packages.Package, error) {
 	return packages.Load(&packages.Config{Mode: packages.LoadSyntax | packages.NeedName}, "./...")
 })
 
-// load returns every package of the module, without its tests.
-func load(t *testing.T, mode packages.LoadMode) []*packages.Package {
+// load returns the packages with the paths, or else every package of the module, without their tests.
+func load(t *testing.T, mode packages.LoadMode, paths ...string) []*packages.Package {
 	t.Helper()
 	smtptest.Long(t)
 	var pkgs []*packages.Package
 	var err error
-	if mode == packages.LoadSyntax {
+	switch config := (&packages.Config{Mode: mode | packages.NeedName}); {
+	case paths != nil:
+		pkgs, err = packages.Load(config, paths...)
+	case mode == packages.LoadSyntax:
 		pkgs, err = syntax()
-	} else {
-		pkgs, err = packages.Load(&packages.Config{Mode: mode | packages.NeedName}, "./...")
+	default:
+		pkgs, err = packages.Load(config, "./...")
 	}
 	if err != nil {
 		t.Fatalf("load packages: %v", err)
@@ -225,12 +228,14 @@ var writers = func() map[string]bool {
 var mayWrite = []string{"bench", "cmd/proxy/internal/setup", "internal/testkit/proxytest", "internal/testkit/smtptest", "store/internal/folder"}
 
 func TestNoCallCanWriteAFile(t *testing.T) {
-	smtptest.Slow(t)
 	const reason = "no content and no address of a message may reach a disk (I6), so the program opens no files for writing"
-	for _, p := range load(t, packages.LoadSyntax) {
-		if slices.Contains(mayWrite, folder(p)) {
-			continue
+	var paths []string // chosen first, since loading a package's types compiles it
+	for _, p := range load(t, packages.NeedName) {
+		if !slices.Contains(mayWrite, folder(p)) {
+			paths = append(paths, p.PkgPath)
 		}
+	}
+	for _, p := range load(t, packages.LoadSyntax, paths...) {
 		harmless := rawOnDescriptors(p.Syntax, p.TypesInfo)
 		for _, use := range writes(p.TypesInfo.Uses) {
 			if harmless[use.id] {
