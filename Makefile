@@ -5,7 +5,7 @@ SHELL    := bash
 FUZZTIME ?= 60s
 PREFIX   ?= /usr/local
 
-.PHONY: build install uninstall packages quick test slow race race-compile peers integration vet lint api bench fuzz ledger pods upgrade costs thunderbird pictures
+.PHONY: build install uninstall packages demo quick test slow race race-compile peers integration vet lint api bench fuzz ledger pods upgrade costs thunderbird pictures
 
 build: ## the one binary, static
 	export CGO_ENABLED=0; version=$$(GOOS= GOARCH= go run -trimpath ./internal/version/describe) && \
@@ -18,22 +18,31 @@ install: build ## the binary as PREFIX/bin/sluice, below DESTDIR if that is set
 uninstall: ## remove what install has put there
 	rm -f "$(DESTDIR)$(PREFIX)/bin/sluice"
 
-# Only the command line sets these two, as other tools put them into the environment.
+# Only the command line sets these, as other tools put them into the environment.
 ARCH :=
+ARGS :=
 TAG  :=
 
 packages: ## a whole release in dist; ARCH=amd64 or arm64: only for that one; TAG=v1.2.0: stop unless the tree is that release
 	rm -rf dist
 	CGO_ENABLED=0 go run -C deploy -trimpath . -tag '$(TAG)' $(ARCH)
 
-# Compiling takes half of the checks' time. They set nothing that changes compiled code, and so share the packages of
-# "go run" and "go test". The compiler is faster if it collects garbage less often.
-CHECKS := quick test slow race race-compile peers integration vet lint api fuzz
-$(CHECKS): export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) '-toolexec=env GOGC=500 GOMEMLIMIT=1200MiB'
+# The demo and the checks have the settings of "make build", less the debug information that none of them links.
+# The compiler is faster if it collects garbage less often.
+CHECKS := demo quick test slow race race-compile peers integration vet lint api fuzz
+USER_GOFLAGS := $(shell GOTOOLCHAIN=local go env GOFLAGS 2>/dev/null)
+GCFLAGS := -gcflags=all=-dwarf=false
+$(CHECKS): export CGO_ENABLED := 0
+$(CHECKS): export GOFLAGS = $(USER_GOFLAGS) -trimpath $(GCFLAGS) '-toolexec=env GOGC=500 GOMEMLIMIT=1200MiB'
 
-# The tests of the packages build the release, so their layer has the settings of "make build".
-peers integration: export CGO_ENABLED := 0
-peers integration: export GOFLAGS += -trimpath
+# Most of the time of these three is the compiler's, which needs a third less without inlining.
+demo quick test: GCFLAGS := '-gcflags=all=-l -dwarf=false' -gcflags=std=-dwarf=false
+
+# Tests make much garbage, and have small heaps.
+quick test slow race: export GOGC := 400
+
+demo: ## see Sluice work, on loopback only; ARGS=--once: stop after the tables
+	@.ci/demo $(ARGS)
 
 quick: vet ## format, vet, and the tests that start no program and take no seconds: before each commit
 	go test -short -vet=off ./...
@@ -41,7 +50,7 @@ quick: vet ## format, vet, and the tests that start no program and take no secon
 test: ## the tests that need only Go, but for the slow ones: before a merge
 	@.ci/test
 
-slow: ## long runs of seeds and cases, and tests that compile programs
+slow: ## long runs of seeds and cases, tests that compile programs, and counts of allocations
 	@.ci/test slow
 
 race: ## test and slow with the race detector, in the packages that start goroutines; needs a C compiler
@@ -57,6 +66,7 @@ integration: ## the tests with real peers, and those of the packages; as root on
 	@.ci/test integration
 
 vet: ## format and vet, also of the tests with real peers
+	@.ci/need-go
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go' 2>/dev/null || echo .)); test -z "$$unformatted" || { echo "gofmt: $$unformatted"; exit 1; }
 	go vet -tags integration ./...
 

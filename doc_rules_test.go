@@ -81,10 +81,7 @@ func TestReportFailsOnHiddenSkips(t *testing.T) {
 {"Action":"fail","Package":"p"}
 `
 	)
-	tool := t.TempDir() + "/report"
-	if out, err := exec.Command("go", "build", "-o", tool, ".ci/report.go").CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
+	tool := buildReport(t)
 	for name, c := range map[string]struct {
 		events, want, outcomes string
 		fails                  bool
@@ -111,4 +108,28 @@ func TestReportFailsOnHiddenSkips(t *testing.T) {
 			t.Errorf("%s: outcomes %q, want %q", name, got, c.outcomes)
 		}
 	}
+}
+
+func TestReportCountsPackagesWithTests(t *testing.T) {
+	smtptest.Slow(t)
+	command := exec.Command(buildReport(t), "-packages", "2")
+	command.Stdin = strings.NewReader(`{"Action":"output","Package":"p","Output":"ok  \tp\t0.1s\n"}
+{"Action":"pass","Package":"p"}
+{"Action":"output","Package":"q","Output":"?   \tq\t[no test files]\n"}
+{"Action":"skip","Package":"q"}
+{"Action":"output","Package":"r","Output":"FAIL\tr\t0.2s\n"}
+{"Action":"fail","Package":"r"}`)
+	const want = "  1/2 ok  \tp\t0.1s\n  2/2 FAIL\tr\t0.2s\nFAIL\n"
+	if out, err := command.Output(); string(out) != want || err == nil {
+		t.Errorf("printed %q with %v, want %q and a failure", out, err, want)
+	}
+}
+
+func buildReport(t *testing.T) string {
+	t.Helper()
+	tool := t.TempDir() + "/report"
+	if out, err := exec.Command("go", "build", "-o", tool, ".ci/report.go").CombinedOutput(); err != nil {
+		t.Fatalf("build: %v\n%s", err, out)
+	}
+	return tool
 }

@@ -1,5 +1,6 @@
 // Command report reads the output of "go test -json" and prints what plain "go
-// test" would have printed. A package fails if one of its tests was skipped for
+// test" would have printed, with a count of the packages that are done, and without
+// those that have no tests. A package fails if one of its tests was skipped for
 // a reason that is not allowed, since nobody notices a skipped test in a
 // successful run.
 package main
@@ -43,19 +44,22 @@ type report struct {
 	outcomes io.Writer // gets a line for each test: "pass", "fail", or "skip" and the reason; and one with "took"
 	allowed  []string  // prefixes of allowed reasons
 	open     map[string]*result
+	packages int // how many have tests; 0 if that is unknown
+	done     int // how many of them have ended
 	failed   bool
 }
 
 func main() {
 	allow := flag.String("allow", "", "prefixes of the reasons for which a test may be skipped, separated by commas")
 	file := flag.String("outcomes", os.DevNull, "a file to which a line is added for each test")
+	packages := flag.Int("packages", 0, "the number of packages with tests")
 	flag.Parse()
 	outcomes, err := os.OpenFile(*file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "report:", err)
 		os.Exit(1)
 	}
-	r := &report{out: os.Stdout, outcomes: outcomes, allowed: strings.Split(*allow, ","), open: map[string]*result{}}
+	r := &report{out: os.Stdout, outcomes: outcomes, allowed: strings.Split(*allow, ","), open: map[string]*result{}, packages: *packages}
 	if err := r.read(os.Stdin); err != nil {
 		fmt.Fprintln(os.Stderr, "report:", err)
 		os.Exit(1)
@@ -106,7 +110,9 @@ func (r *report) add(e event) {
 	case "pass", "fail", "skip":
 		if e.Test == "" {
 			delete(r.open, e.Package)
-			r.end(e.Package, res, e.Action)
+			if e.Action != "skip" { // Go skips only a package without tests
+				r.end(e.Package, res, e.Action)
+			}
 			return
 		}
 		res.outcome[e.Test] = e.Action
@@ -143,6 +149,10 @@ func (r *report) end(name string, res *result, outcome string) {
 		fmt.Fprintf(r.out, "--- FAIL: %s skipped itself: %s\n", test, reason)
 		outcome = "fail"
 		last = "FAIL\t" + name + "\n"
+	}
+	// A package without tests ends here too if it does not compile, so the count can pass the total.
+	if r.done++; r.done <= r.packages && last != "" {
+		fmt.Fprintf(r.out, "%3d/%d ", r.done, r.packages)
 	}
 	fmt.Fprint(r.out, last)
 	if outcome == "fail" {

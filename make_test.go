@@ -1,0 +1,97 @@
+package sluice_test
+
+import (
+	"crypto/rand"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"sluice/internal/testkit/smtptest"
+)
+
+// A checkout is a folder with the scripts of "make demo" and a small module.
+type checkout struct {
+	t      *testing.T
+	folder string
+}
+
+func newCheckout(t *testing.T) checkout {
+	smtptest.Long(t)
+	c := checkout{t, filepath.Join(t.TempDir(), "my checkout")}
+	if err := os.CopyFS(c.folder+"/.ci", os.DirFS(".ci")); err != nil {
+		t.Fatal(err)
+	}
+	c.write("go.mod", "module small\n\ngo 1.26.8\n")
+	return c
+}
+
+func (c checkout) write(name, text string) {
+	c.t.Helper()
+	name = filepath.Join(c.folder, name)
+	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		c.t.Fatal(err)
+	}
+	if err := os.WriteFile(name, []byte(text), 0o700); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// want runs shell commands, whose whole output must match the pattern.
+func (c checkout) want(commands string, code int, pattern string) {
+	c.t.Helper()
+	shell := exec.Command("bash", "-c", commands)
+	shell.Dir = c.folder
+	out, err := shell.CombinedOutput()
+	if shell.ProcessState.ExitCode() != code || !regexp.MustCompile(`^`+pattern+`$`).Match(out) {
+		c.t.Errorf("%s printed %q with %v, want %q with %d", commands, out, err, pattern, code)
+	}
+}
+
+func TestMakeDemoShowsProgress(t *testing.T) {
+	c := newCheckout(t)
+	var imports strings.Builder
+	for n := range 9 {
+		c.write(fmt.Sprintf("p%d/p.go", n), "package p // in no build cache: "+rand.Text())
+		fmt.Fprintf(&imports, "import _ \"small/p%d\"\n", n)
+	}
+	c.write("cmd/proxy/main.go", "package main\n"+imports.String()+`import "os"
+		func main() { println(os.Args[1], os.Args[2]); os.Exit(3) }`)
+
+	const begin, end = `Compiling Sluice.*\n`, `\ndemo --once\n`
+	c.want(".ci/demo --once", 3, begin+`(Compiling package [2468] of 10 .*\n){4}Compiling package 10 of 10 .*\n`+end)
+	c.want(".ci/demo --once", 3, begin+end)
+
+	// The program of the last run must not start.
+	c.write("p0/p.go", "package p; var _ = missing")
+	c.want(".ci/demo --once", 1, begin+`(?s:.*)undefined: missing\n`)
+}
+
+func TestMakeNamesTheGoThatItNeeds(t *testing.T) {
+	c := newCheckout(t)
+	c.want("mkdir tools && ln -s $(type -P bash dirname grep sed sort) tools", 0, "")
+	const check, sentence = `PATH=$PWD/tools GOTOOLCHAIN=auto .ci/need-go`, `Sluice needs Go 1.26.8 or later, but %s: get it from \S+\n`
+	c.want(check, 1, fmt.Sprintf(sentence, `there is no "go" in PATH`))
+
+	for _, row := range []struct{ installed, fetched, fault string }{
+		{"go1.26.8", "", ""},
+		{"go1.26.10", "", ""},
+		{"go1.27rc1", "", ""},
+		{"go1.22.2", "go1.26.8", ""},
+		{"go1.26.7", "", ".*/go is 1.26.7"},
+		{"go1.9.7", "go1.9.7", ".*/go is 1.9.7"},
+		{"", "", `".*/go version" fails`},
+	} {
+		c.write("tools/go", fmt.Sprintf(`#!/bin/sh
+			if [ $GOTOOLCHAIN = local ]; then v=%s; else v=%s; fi
+			[ -n "$v" ] && echo go version $v linux/amd64`, row.installed, row.fetched))
+		if row.fault == "" {
+			c.want(check, 0, "")
+		} else {
+			c.want(check, 1, fmt.Sprintf(sentence, row.fault))
+		}
+	}
+}
