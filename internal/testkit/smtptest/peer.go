@@ -9,6 +9,7 @@ import (
 	"net"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 )
 
@@ -40,6 +41,9 @@ func (r reply) String() string { return r.code + " " + strings.Join(r.lines, "\n
 
 func newPeer(c net.Conn, bytewise bool) *peer { return &peer{raw: c, conn: c, bytewise: bytewise} }
 
+// readBuffers are shared, so that an idle peer holds none in tests that measure the heap.
+var readBuffers = sync.Pool{New: func() any { return new([64 << 10]byte) }}
+
 // fill reads more bytes into in.
 func (p *peer) fill() error {
 	if p.chunked {
@@ -48,8 +52,9 @@ func (p *peer) fill() error {
 	if len(p.in) > maxLine {
 		return fmt.Errorf("no end within %d octets", maxLine)
 	}
-	buf := make([]byte, 64<<10)
-	n, err := p.conn.Read(buf)
+	buf := readBuffers.Get().(*[64 << 10]byte)
+	defer readBuffers.Put(buf)
+	n, err := p.conn.Read(buf[:])
 	p.in = append(p.in, buf[:n]...)
 	p.seen = append(p.seen, buf[:n]...)
 	if n > 0 {

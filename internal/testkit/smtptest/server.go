@@ -381,7 +381,7 @@ func (x *serverConn) say(a Answer) error {
 	return nil
 }
 
-// data reads the message after a 354 byte by byte: the simplest way, so that it can
+// data reads the message after a 354 and looks for its end after each LF: a simple way, so that it can
 // serve as the reference for faster ones.
 func (x *serverConn) data(cutBody int) error {
 	var wire []byte
@@ -401,10 +401,16 @@ func (x *serverConn) data(cutBody int) error {
 		return 0
 	}
 	for ends() == 0 {
-		b, err := x.r.ReadByte()
-		if err == nil {
-			wire = append(wire, b)
+		_, err := x.r.Peek(1) // cutBody must not wait for the end of a line
+		b, _ := x.r.Peek(x.r.Buffered())
+		if i := bytes.IndexByte(b, '\n'); i >= 0 {
+			b = b[:i+1]
 		}
+		if cutBody > 0 {
+			b = b[:min(len(b), cutBody-len(wire))]
+		}
+		wire = append(wire, b...)
+		_, _ = x.r.Discard(len(b))
 		if err != nil || cutBody > 0 && len(wire) >= cutBody {
 			x.chunks, x.hasData = wire, true
 			x.recordIncomplete()
@@ -417,14 +423,7 @@ func (x *serverConn) data(cutBody int) error {
 
 // unstuff removes the first dot of lines that begin with one (RFC 5321 section 4.5.2).
 func unstuff(wire []byte) []byte {
-	var out []byte
-	for i, l := range bytes.Split(wire, []byte("\r\n")) {
-		if i > 0 {
-			out = append(out, "\r\n"...)
-		}
-		out = append(out, bytes.TrimPrefix(l, []byte("."))...)
-	}
-	return out
+	return bytes.ReplaceAll(bytes.TrimPrefix(wire, []byte(".")), []byte("\r\n."), []byte("\r\n"))
 }
 
 // bdat reads one chunk (RFC 3030).
