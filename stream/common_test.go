@@ -19,6 +19,7 @@ import (
 	"sluice/internal/filter/impersonation"
 	"sluice/internal/filter/sender"
 	"sluice/internal/parse/banlist"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 
@@ -121,7 +122,16 @@ func judgeBesideNeighbour(t *testing.T, seed uint64, neighbour policy.Level, cor
 }
 
 func TestNeighbourChangesNoVerdict(t *testing.T) {
-	for seed := range uint64(3) {
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "TestOneNeighbourChangesNoVerdict starts the same goroutines")
+	compareNeighbours(t, 3)
+}
+
+func TestOneNeighbourChangesNoVerdict(t *testing.T) { compareNeighbours(t, 1) }
+
+// compareNeighbours judges a tenant's mail beside a neighbour without settings, and beside a strict one.
+func compareNeighbours(t *testing.T, seeds uint64) {
+	for seed := range seeds {
 		want, _ := judgeBesideNeighbour(t, seed, policy.Level{}, 0)
 		got, rules := judgeBesideNeighbour(t, seed, makeStrictLevel(t, rand.New(rand.NewPCG(seed, 2))), 50_000)
 		for i := range want {

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +17,7 @@ import (
 	"sluice/filter/reputation"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/sender"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 
@@ -81,14 +84,30 @@ func isBlamed(t *testing.T, settings func(*policy.Settings)) bool {
 }
 
 func TestNeighbourBlamesNobodyAtAnyStage(t *testing.T) {
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "TestNeighbourBlamesNobody starts the same goroutines")
+	checkBlame(t, 1)
+}
+
+// Every seventh case still has each rule, each setting and each place.
+func TestNeighbourBlamesNobody(t *testing.T) { checkBlame(t, 7) }
+
+// checkBlame tries one in step of the combinations of a rule, its setting, and that setting's place.
+func checkBlame(t *testing.T, step int) {
 	usual := policy.Thresholds{Tag: new(6.0), Reject: new(15.0)}
+	settings := map[string]policy.RuleSetting{
+		"reject": {Action: new(policy.Reject)}, "discard": {Action: new(policy.Discard)}, "tag": {Action: new(policy.Tag)},
+		"7 points": {Score: new(7.0)}, "15 points": {Score: new(15.0)}, "shadow": {Action: new(policy.Reject), Shadow: true},
+	}
+	n := 0
 	for _, rule := range []string{"remark.connect", "remark.mail", "remark.rcpt", "remark.data", "assessor.points"} {
-		for how, setting := range map[string]policy.RuleSetting{
-			"reject": {Action: new(policy.Reject)}, "discard": {Action: new(policy.Discard)}, "tag": {Action: new(policy.Tag)},
-			"7 points": {Score: new(7.0)}, "15 points": {Score: new(15.0)}, "shadow": {Action: new(policy.Reject), Shadow: true},
-		} {
-			strict := policy.Level{Thresholds: usual, Rules: map[string]policy.RuleSetting{rule: setting}}
-			for where, place := range neighbourPlaces {
+		for _, how := range slices.Sorted(maps.Keys(settings)) {
+			strict := policy.Level{Thresholds: usual, Rules: map[string]policy.RuleSetting{rule: settings[how]}}
+			for _, where := range slices.Sorted(maps.Keys(neighbourPlaces)) {
+				if n++; n%step != 0 {
+					continue
+				}
+				place := neighbourPlaces[where]
 				t.Run(rule+"/"+how+"/"+where, func(t *testing.T) {
 					for _, top := range []policy.Thresholds{usual, {}} {
 						if isBlamed(t, func(s *policy.Settings) { s.Thresholds = top; place(s, strict) }) {

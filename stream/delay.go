@@ -15,8 +15,8 @@ import (
 // exists. A delivered message resets the count.
 
 // unknownDelay is the delay that each unknown recipient above half of Limits.Unknown adds to the
-// replies: 1 s, as in Postfix.
-const unknownDelay = time.Second
+// replies: 1 s, as in Postfix. Tests change it.
+var unknownDelay = time.Second
 
 // delayUnknown delays the replies to unknown recipients.
 func (s *session) delayUnknown() {

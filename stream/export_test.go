@@ -25,9 +25,18 @@ func (s *Server) FillNotes(kind byte, client string) {
 	}
 }
 
-// SetListPatience sets how long look-ups wait for DNS lists, until a test ends. The test must not be parallel.
-func SetListPatience(t testing.TB, d time.Duration) {
-	before := listPatience
-	listPatience = d
-	t.Cleanup(func() { listPatience = before })
+// setUntilEnd sets a variable until a test ends. The test must not be parallel.
+func setUntilEnd(t testing.TB, variable *time.Duration, d time.Duration) {
+	before := *variable
+	*variable = d
+	t.Cleanup(func() { *variable = before })
 }
+
+// SetListPatience sets how long look-ups wait for DNS lists, by setUntilEnd.
+func SetListPatience(t testing.TB, d time.Duration) { setUntilEnd(t, &listPatience, d) }
+
+// ShortenUnknownDelay has unknown recipients delay the replies only a little, by setUntilEnd.
+func ShortenUnknownDelay(t testing.TB) { setUntilEnd(t, &unknownDelay, time.Millisecond) }
+
+// DoubtSooner has a slow server's reply in doubt after a 20th of the usual time, by setUntilEnd.
+func DoubtSooner(t testing.TB) { setUntilEnd(t, &impatience, 20*impatience) }

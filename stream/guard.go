@@ -175,8 +175,8 @@ func (tx *transaction) openClaim(r wire.Reply) {
 }
 
 // impatience divides Timeouts.Commit: doubtMeanwhile expects that a sender may give up after a 60th
-// of it, 10 s of 585. Senders should wait for all of it, but some mail programs do not.
-const impatience = 60
+// of it, 10 s of 585. Senders should wait for all of it, but some mail programs do not. Tests change it.
+var impatience time.Duration = 60
 
 // doubtMeanwhile guards against a sender that gives up while the server is slow to reply:
 // repetitions get 451 until the sender has the 250, or the 250 is remembered. The caller must call

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"sluice/internal/testkit/smtptest"
+	"sluice/stream"
 )
 
 // noSuchUser makes a server refuse the recipients called gone as unknown.
@@ -20,6 +21,7 @@ func noSuchUser(c smtptest.Command) (a smtptest.Answer) {
 // new transaction for each.
 func TestCollectorIsCutOff(t *testing.T) {
 	smtptest.Long(t)
+	stream.ShortenUnknownDelay(t)
 	smtptest.CheckLeaks(t)
 	for _, reset := range []bool{false, true} {
 		s := startSluice(t, startServer(t, noSuchUser), func(c *config) { c.Setup.Limits.Unknown = 2 })
@@ -39,6 +41,7 @@ func TestCollectorIsCutOff(t *testing.T) {
 // Mail to an old list reaches the addresses that still exist, however many do not, in any order.
 func TestOldListReachesTheLiving(t *testing.T) {
 	smtptest.Long(t)
+	stream.ShortenUnknownDelay(t)
 	smtptest.CheckLeaks(t)
 	s := startSluice(t, startServer(t, noSuchUser), func(c *config) { c.Setup.Limits.Unknown = 2 })
 	var to []string

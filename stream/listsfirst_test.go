@@ -240,10 +240,19 @@ func playListSite(t *testing.T, site listSite, r *rand.Rand) (got []string, ques
 }
 
 func TestListsFirstChangesNoVerdict(t *testing.T) {
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "TestListsFirstAtSomeSites starts the same goroutines")
+	compareListSites(t, 150)
+}
+
+func TestListsFirstAtSomeSites(t *testing.T) { compareListSites(t, 20) }
+
+// compareListSites plays random sites with lists first, and with all look-ups at once.
+func compareListSites(t *testing.T, seeds uint64) {
 	smtptest.CheckLeaks(t)
 	stream.SetListPatience(t, promiseGuard)
 	saved := 0
-	for seed := range uint64(150) {
+	for seed := range seeds {
 		site := makeListSite(t, rand.New(rand.NewPCG(seed, 1)))
 		first, fewer := playListSite(t, site, rand.New(rand.NewPCG(seed, 2)))
 		site.atOnce = true

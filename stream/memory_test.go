@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 
@@ -131,6 +132,7 @@ func (n batchNotes) GetEach(kinds []byte, keys [][16]byte) [][]byte {
 // The pod that gets the retry deletes the note. It must not go on counting where it was made: all
 // outgoing mail of a site may come from one network.
 func TestMemoryForgetsNotesDeletedElsewhere(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine")
 	for _, remote := range []bool{false, true} {
 		m, now := clockedMemory()
 		largest := 0

@@ -378,6 +378,7 @@ func TestI1CopiesEndWithTheGuard(t *testing.T) {
 // once. The server must not get a second copy, whatever it replies to the first.
 func TestI7ImpatientSender(t *testing.T) {
 	smtptest.Long(t)
+	stream.DoubtSooner(t)
 	smtptest.CheckLeaks(t)
 	h, up := startHeld(t)
 	s := startSluice(t, up, func(c *config) { c.Setup.Servers.Timeouts.Commit = promiseGuard })

@@ -201,6 +201,7 @@ func TestI7CopiesOfAnotherTenant(t *testing.T) {
 // A sender gives up while the server is slow, and tries again for one recipient from elsewhere.
 func TestI7ImpatientSenderFromElsewhere(t *testing.T) {
 	smtptest.Long(t)
+	stream.DoubtSooner(t)
 	smtptest.CheckLeaks(t)
 	h, up := startHeld(t)
 	s := startSluice(t, up, withModules(t, filter.Entry{Module: pool{}}), func(c *config) { c.Setup.Servers.Timeouts.Commit = promiseGuard })

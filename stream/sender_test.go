@@ -270,6 +270,7 @@ func TestLoopIsSeenInASmallWindow(t *testing.T) {
 // addresses that the server calls malformed or forbidden (qmail replies 553) reaches the others.
 func TestServersRefusalsAreNoErrors(t *testing.T) {
 	smtptest.Long(t)
+	stream.ShortenUnknownDelay(t)
 	smtptest.CheckLeaks(t)
 	s := startSluice(t, startServer(t, func(c smtptest.Command) (a smtptest.Answer) {
 		if strings.Contains(c.Line, "gone") {
