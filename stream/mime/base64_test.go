@@ -183,7 +183,7 @@ func TestBase64EachOctet(t *testing.T) {
 			}
 			whole.reset()
 			single.reset()
-			got, want := decodeAll(whole, in), decodeAll(single, slices.Collect(slices.Chunk(in, 1))...)
+			got, want := decodeAll(whole, in), decodeAll(single, singleOctets(in)...)
 			if !bytes.Equal(got, want) || whole.ended != single.ended || !slices.Equal(whole.defects(), single.defects()) {
 				t.Fatalf("%q: %q %v, want %q %v", in, got, whole.defects(), want, single.defects())
 			}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -17,7 +18,7 @@ func binHexed(name string, data, resources []byte) string {
 	b = append(b, "\x00TEXTttxt\x00\x00"...)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(data)))
 	b = binary.BigEndian.AppendUint32(b, uint32(len(resources)))
-	b = append(append(append(append(append(b, "\x12\x34"...), data...), 0, 0), resources...), 0, 0)
+	b = slices.Concat(b, []byte{0x12, 0x34}, data, []byte{0, 0}, resources, []byte{0, 0})
 	var packed []byte
 	for i := 0; i < len(b); {
 		n := 1

@@ -18,11 +18,15 @@ func decodeAll(d decoder, pieces ...[]byte) []byte {
 	return out
 }
 
+func singleOctets(in []byte) [][]byte {
+	return slices.AppendSeq(make([][]byte, 0, len(in)), slices.Chunk(in, 1))
+}
+
 // cuts calls f with in as one piece, in single octets, in every two halves if it is short, and in
 // pieces of random sizes.
 func cuts(in []byte, f func(name string, pieces [][]byte)) {
 	f("whole", [][]byte{in})
-	f("octets", slices.Collect(slices.Chunk(in, 1)))
+	f("octets", singleOctets(in))
 	if len(in) <= 200 {
 		for i := range in {
 			f("halves", [][]byte{in[:i], in[i:]})

@@ -81,7 +81,7 @@ func costly(n int) []struct{ name, message, rule string } {
 
 // The memory and the number of events for an expensive message do not grow with its size.
 func TestCostlyMailIsBounded(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	for _, c := range costly(smtptest.Rounds(2 << 20)) {
 		t.Run(c.name, func(t *testing.T) {
 			s := &counting{rules: map[string]bool{}}

@@ -190,9 +190,10 @@ func compressVBA(b []byte) []byte {
 					bits++
 				}
 				from, n := -1, 0
-				for i := max(0, at-1<<bits); i < at; i++ {
+				longest := min(len(chunk)-at, 0xFFFF>>bits+3)
+				for i := max(0, at-1<<bits); i < at && n < longest; i++ {
 					k := 0
-					for at+k < len(chunk) && chunk[i+k] == chunk[at+k] && k < 0xFFFF>>bits+3 {
+					for k < longest && chunk[i+k] == chunk[at+k] {
 						k++
 					}
 					if k > n {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
+	"hash/maphash"
 	"strings"
 	"testing"
 
@@ -27,14 +28,17 @@ type recorded struct {
 	Member
 	names  string
 	data   []byte // the first keep octets
-	sum    [32]byte
+	sum    uint64
 	size   int64
-	hash   interface{ Write([]byte) (int, error) }
+	hash   *maphash.Hash
 	inner  *recorder
 	types  []Type
 	reader Reader
 	head   []byte
 }
+
+// sumSeed makes the sums of members comparable within one run. SHA-256 would cost more than unpacking.
+var sumSeed = maphash.MakeSeed()
 
 // keep is how much of a member's content is kept.
 const keep = 64 << 10
@@ -46,7 +50,8 @@ func (r *recorder) Open(m *Member) {
 	if m.Index != len(r.members) {
 		r.t.Errorf("member %d has index %d", len(r.members), m.Index)
 	}
-	r.open = &recorded{Member: *m, names: strings.Join(m.Names, "|"), hash: sha256.New()}
+	r.open = &recorded{Member: *m, names: strings.Join(m.Names, "|"), hash: new(maphash.Hash)}
+	r.open.hash.SetSeed(sumSeed)
 	r.members = append(r.members, r.open)
 }
 
@@ -109,7 +114,7 @@ func (r *recorder) Close(m *Member) {
 		r.b.Leave()
 		o.reader = nil
 	}
-	copy(o.sum[:], o.hash.(interface{ Sum([]byte) []byte }).Sum(nil))
+	o.sum = o.hash.Sum64()
 	o.hash = nil
 	r.open = nil
 }
@@ -121,7 +126,7 @@ func (r *recorder) Link(url []byte) { r.links = append(r.links, string(url)) }
 func (r *recorder) String() string {
 	var s strings.Builder
 	for _, m := range r.members {
-		fmt.Fprintf(&s, "%s enc=%v size=%d got=%d %x\n", m.names, m.Encrypted, m.Size, m.size, m.sum[:4])
+		fmt.Fprintf(&s, "%s enc=%v size=%d got=%d %x\n", m.names, m.Encrypted, m.Size, m.size, m.sum)
 		if m.inner != nil {
 			for line := range strings.Lines(m.inner.String()) {
 				s.WriteString("  " + line)
@@ -152,7 +157,7 @@ func (r *recorder) has(rule string) bool {
 // finds reports whether a member at any depth has this content.
 func (r *recorder) finds(content []byte) bool {
 	for _, m := range r.members {
-		if m.size == int64(len(content)) && m.sum == sha256.Sum256(content) || m.inner != nil && m.inner.finds(content) {
+		if m.size == int64(len(content)) && m.sum == maphash.Bytes(sumSeed, content) || m.inner != nil && m.inner.finds(content) {
 			return true
 		}
 	}

@@ -42,11 +42,14 @@ func samples(t testing.TB) map[Type][]byte {
 
 // TestTruncated cuts a file of each format at every octet.
 func TestTruncated(t *testing.T) {
-	smtptest.Long(t)
-	step := 1
-	if smtptest.Race {
-		step = 13
-	}
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "nothing runs at the same time")
+	checkTruncated(t, 1)
+}
+
+func TestTruncatedHereAndThere(t *testing.T) { checkTruncated(t, 13) }
+
+func checkTruncated(t *testing.T, step int) {
 	for typ, packed := range samples(t) {
 		for n := 0; n < len(packed); n += step {
 			if r := read(t, typ, "", packed[:n], 0, Limits{}); len(r.notes) == 0 && !mayEnd(typ, n) {
@@ -66,6 +69,7 @@ func mayEnd(typ Type, n int) bool {
 // TestFlipped flips random bits in a file of each format. The result does not
 // depend on how the file is cut.
 func TestFlipped(t *testing.T) {
+	smtptest.Slow(t)
 	rounds := smtptest.Rounds(100) // fuzzing does more
 	random := rand.New(rand.NewPCG(1, 2))
 	for typ, packed := range samples(t) {

@@ -32,7 +32,14 @@ func babble(n int) []byte {
 // TestLZMAWindow unpacks more than the window has, with every kind of
 // properties.
 func TestLZMAWindow(t *testing.T) {
-	content := babble(smtptest.Rounds(100_000))
+	smtptest.Slow(t)
+	checkLZMAWindow(t, smtptest.Rounds(100_000))
+}
+
+func TestLZMAWindowOfShortStreams(t *testing.T) { checkLZMAWindow(t, 10_000) }
+
+func checkLZMAWindow(t *testing.T, size int) {
+	content := babble(size)
 	for _, p := range []lzma.Properties{{LC: 3, PB: 2}, {LC: 0, LP: 4, PB: 0}, {LC: 8, LP: 0, PB: 4}, {LC: 4, LP: 4, PB: 4}} {
 		for _, dict := range []int{4096, 5000, 1 << 20} {
 			var b bytes.Buffer
@@ -49,7 +56,7 @@ func TestLZMAWindow(t *testing.T) {
 				continue
 			}
 			b.Reset()
-			x, err := xz.WriterConfig{Properties: &p, DictCap: dict, BlockSize: int64(smtptest.Rounds(70_000))}.NewWriter(&b)
+			x, err := xz.WriterConfig{Properties: &p, DictCap: dict, BlockSize: int64(size * 7 / 10)}.NewWriter(&b)
 			if err != nil {
 				t.Fatal(err)
 			}

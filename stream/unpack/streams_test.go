@@ -91,7 +91,14 @@ func tarred(t testing.TB, files map[string][]byte, order ...string) []byte {
 }
 
 func TestStreams(t *testing.T) {
-	content := mixed(smtptest.Rounds(250_000))
+	smtptest.Slow(t)
+	checkStreams(t, smtptest.Rounds(250_000))
+}
+
+func TestShortStreams(t *testing.T) { checkStreams(t, 25_000) }
+
+func checkStreams(t *testing.T, size int) {
+	content := mixed(size)
 	twice := append(bytes.Clone(content), content...)
 	skippable := append([]byte("\x53\x2A\x4D\x18\x05\x00\x00\x00"), "12345"...)
 	hello := []byte("hello world\n")

@@ -198,7 +198,7 @@ func TestLateRecipientAfterAnAcceptedOne(t *testing.T) {
 }
 
 func TestManyDomainsAreBounded(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Bubble(t, func(t *testing.T) {
 		v := newVirtual(t, slowAt("", "", 0))
 		for i := range metMost + 2*relayKept {

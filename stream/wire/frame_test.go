@@ -45,7 +45,7 @@ func (r *reference) step(c byte) {
 	}
 }
 
-func (r *reference) take(n int) { r.pending, r.n = r.pending[n:], r.n+n }
+func (r *reference) take(n int) { r.pending, r.n = append(r.pending[:0], r.pending[n:]...), r.n+n }
 
 func (r *reference) octet(c byte) {
 	switch c {
@@ -65,7 +65,7 @@ func (r *reference) octet(c byte) {
 
 // referenceScan passes p to a reference until it is done.
 func referenceScan(p []byte) *reference {
-	r := &reference{}
+	r := &reference{content: make([]byte, 0, len(p))}
 	for _, c := range p {
 		if r.step(c); r.done {
 			break
@@ -80,14 +80,17 @@ func referenceNULDot(p []byte) Fault {
 	if bytes.IndexByte(p, 0) < 0 {
 		return 0
 	}
-	var rest []byte
-	var from []int // indexes in p of the octets of rest
+	rest := make([]byte, 0, len(p))
+	from := make([]int, 0, len(p)) // indexes in p of the octets of rest
 	for i, c := range p {
 		if c != 0 {
 			rest, from = append(rest, c), append(from, i)
 		}
 	}
-	for i := range rest {
+	for i, c := range rest {
+		if i > 0 && c != '\r' && c != '\n' {
+			continue
+		}
 		for _, before := range []string{"\r\n", "\n", ""} {
 			for _, line := range []string{".\r\n", ".\n", "..\r\n", "..\n"} {
 				end := before + line
@@ -119,7 +122,7 @@ type scanned struct {
 // not read come before the next piece.
 func scanPieces(t testing.TB, p []byte, cuts []int) (s scanned) {
 	var f Framer
-	var pieces [][]byte
+	pieces := make([][]byte, 0, 4)
 	for _, cut := range append(cuts, len(p)) {
 		if cut < s.n {
 			continue
@@ -176,11 +179,20 @@ func eachString(n int, alphabet string, f func(p []byte)) {
 // TestFramerExhaustive passes every string of up to seven relevant octets to a Framer, cut in every
 // way.
 func TestFramerExhaustive(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	longest := 7 // an end of data, and an octet on either side
 	if smtptest.Race {
 		longest = 6 // under the race detector, which finds nothing in one goroutine
 	}
+	checkFramerCuts(t, longest)
+}
+
+func TestFramerShortStrings(t *testing.T) {
+	checkFramerCuts(t, 6)
+	checkFramerInside(t, 3)
+}
+
+func checkFramerCuts(t *testing.T, longest int) {
 	cuts := make([]int, 0, longest)
 	for n := 1; n <= longest; n++ {
 		eachString(n, framerAlphabet, func(p []byte) {
@@ -202,11 +214,15 @@ func TestFramerExhaustive(t *testing.T) {
 // words that scan reads at once. The octets around it look like control characters to careless
 // arithmetic.
 func TestFramerExhaustiveInside(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	longest := 4
 	if smtptest.Race {
 		longest = 3
 	}
+	checkFramerInside(t, longest)
+}
+
+func checkFramerInside(t *testing.T, longest int) {
 	for filler := range 4 {
 		text := bytes.Repeat([]byte("x\x0e\x80\x8d"[filler:filler+1]), 3*step)
 		for n := 1; n <= longest; n++ {

@@ -82,7 +82,7 @@ func FuzzInflate(f *testing.F) {
 // TestDamage compares results for valid streams with a single change or cut,
 // which a fuzzer that knows no format finds slowly.
 func TestDamage(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	rng := rand.New(rand.NewPCG(7, 8))
 	var good [][]byte
 	for _, s := range samples(3000) {

@@ -104,7 +104,7 @@ func checkTable(t *testing.T, table []uint32, index int, lens []uint8, entries [
 // The codes that need the largest tables, of their kind: many short codes, and
 // as many long ones as there are symbols for.
 func TestTableSizes(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	rng := rand.New(rand.NewPCG(13, 14))
 	for range 3000 {
 		lens := randomCode(rng, maxDist, rng.IntN(20))
