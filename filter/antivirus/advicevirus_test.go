@@ -41,10 +41,12 @@ func TestRspamdNamesMalware(t *testing.T) {
 		`"messages":{"smtp_message":"Gtube pattern"},"symbols":{"BAYES_SPAM":{"score":16.0}}`: "",
 	} {
 		for _, action := range []string{`"reject","score":0`, `"reject","score":2000`, `"no action","score":0`, `"add header","score":7`, `"ours","score":9`} {
-			m := rspamdAt(t, false, serve(t, replies("200 OK", `{"action":`+action+`,"required_score":15,`+reply+`}`)))
-			if got := send(t, m, testMail{raw: small}); malwareIn(got) != want {
-				t.Errorf("%s, %s: %s, want %q", action, reply, said(got), want)
-			}
+			t.Run("", func(t *testing.T) { // ends the server, since each leak check reads the stacks of all that run
+				m := rspamdAt(t, false, serve(t, replies("200 OK", `{"action":`+action+`,"required_score":15,`+reply+`}`)))
+				if got := send(t, m, testMail{raw: small}); malwareIn(got) != want {
+					t.Errorf("%s, %s: %s, want %q", action, reply, said(got), want)
+				}
+			})
 		}
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"io"
-	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -67,9 +67,9 @@ func sendContext(ctx context.Context, t testing.TB, m *Module, mail testMail) []
 	run := chain.Visit().Begin(ctx, filter.Envelope{})
 	defer run.Close()
 	run.Open(nil)
-	rest := []byte(mail.raw)
+	rest := mail.raw
 	if mail.flows {
-		run.Write(rest[:1])
+		run.Write([]byte(rest[:1]))
 		run.Overflow()
 		rest = rest[1:]
 	}
@@ -77,7 +77,8 @@ func sendContext(ctx context.Context, t testing.TB, m *Module, mail testMail) []
 	if size == 0 {
 		size = chunkSize
 	}
-	for piece := range slices.Chunk(rest, size) {
+	for piece := []byte(nil); rest != ""; rest = rest[len(piece):] {
+		piece = append(piece[:0], rest[:min(size, len(rest))]...)
 		run.Write(piece)
 	}
 	if mail.aborted {
@@ -102,7 +103,7 @@ func (f fed) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) fil
 	fs := &fedScanner{scanner: inner, mail: f.mail}
 	for _, p := range f.mail.parts {
 		fs.parts = append(fs.parts, &filter.Part{Path: p.path, Doubtful: p.doubtful})
-		fs.left = append(fs.left, []byte(p.content))
+		fs.left = append(fs.left, p.content)
 	}
 	return fs
 }
@@ -111,7 +112,8 @@ type fedScanner struct {
 	*scanner
 	mail   *testMail
 	parts  []*filter.Part
-	left   [][]byte
+	left   []string
+	piece  []byte
 	opened bool
 }
 
@@ -132,9 +134,9 @@ func (s *fedScanner) Write(p []byte) {
 func (s *fedScanner) feed(i int, part *filter.Part, n int) {
 	for n > 0 {
 		k := min(n, chunkSize)
-		piece := slices.Clone(s.left[i][:k])
-		s.PartData(part, piece)
-		clear(piece) // exposes modules that keep the slice
+		s.piece = append(s.piece[:0], s.left[i][:k]...)
+		s.PartData(part, s.piece)
+		clear(s.piece) // exposes modules that keep the slice
 		s.left[i], n = s.left[i][k:], n-k
 	}
 }
@@ -143,11 +145,21 @@ func (s *fedScanner) Finish(ctx context.Context) error {
 	for i, part := range s.parts {
 		s.feed(i, part, len(s.left[i]))
 		part.Size = int64(len(s.mail.parts[i].content))
-		part.SHA256 = sha256.Sum256([]byte(s.mail.parts[i].content))
+		part.SHA256 = sumOf(s.mail.parts[i].content)
 		part.Doubtful = part.Doubtful || s.mail.parts[i].turns
 		s.ClosePart(part)
 	}
 	return s.scanner.Finish(ctx)
+}
+
+var largeSum = sync.OnceValue(func() [32]byte { return sha256.Sum256([]byte(large)) })
+
+// sumOf returns the SHA-256 of content. Many cases send large, which is hashed only once.
+func sumOf(content string) [32]byte {
+	if content == large {
+		return largeSum()
+	}
+	return sha256.Sum256([]byte(content))
 }
 
 // said returns findings on one line: the rule, detail and place of each.

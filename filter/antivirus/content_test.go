@@ -22,6 +22,14 @@ func pattern(n int) []byte {
 	return p
 }
 
+// appendDoubling is append for megabytes, which append itself would copy five times as they grow.
+func appendDoubling(all, b []byte) []byte {
+	if len(b) > cap(all)-len(all) {
+		all = append(make([]byte, 0, 2*len(all)+len(b)), all...)
+	}
+	return append(all, b...)
+}
+
 // read reads all of a content.
 func read(ctx context.Context, c *Content) ([]byte, error) {
 	var all []byte
@@ -36,7 +44,7 @@ func read(ctx context.Context, c *Content) ([]byte, error) {
 		if len(b) == 0 || len(b) > chunkSize {
 			panic("a piece that is none")
 		}
-		all = append(all, b...)
+		all = appendDoubling(all, b)
 	}
 }
 

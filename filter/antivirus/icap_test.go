@@ -89,6 +89,7 @@ func (s *icapSide) startContent() {
 // chunks reads up to the end of the preview, or of the content. It reports whether there was an
 // end.
 func (s *icapSide) chunks() bool {
+	var b []byte
 	for {
 		line, err := s.in.ReadString('\n')
 		if err != nil {
@@ -99,7 +100,7 @@ func (s *icapSide) chunks() bool {
 		if err != nil {
 			panic("no chunk")
 		}
-		b := make([]byte, n+2)
+		b = slices.Grow(b[:0], int(n+2))[:n+2]
 		if _, err := io.ReadFull(s.in, b); err != nil {
 			return false
 		}
@@ -107,7 +108,7 @@ func (s *icapSide) chunks() bool {
 			s.ended = strings.TrimSpace(extension) == "ieof" || s.preview < 0
 			return true
 		}
-		s.content = append(s.content, b[:n]...)
+		s.content = appendDoubling(s.content, b[:n])
 	}
 }
 
@@ -232,25 +233,27 @@ func TestICAPGetsTheContent(t *testing.T) {
 	for _, preview := range []int{-1, 0, 1, 64, 4096, 5000, chunkSize} {
 		for _, size := range []int{1, 63, 64, 65, firstChunk, firstChunk + 1, chunkSize, 3*chunkSize + 7} {
 			for _, flows := range []bool{false, true} {
-				options := "Methods: RESPMOD\r\nAllow: 204\r\n"
-				if preview >= 0 {
-					options += "Preview: " + strconv.Itoa(preview) + "\r\n"
-				}
-				got := make(chan []byte, 1)
-				addr := serve(t, asICAP(options, func(s *icapSide) bool {
-					got <- bytes.Clone(s.all())
-					s.say(noContent)
-					return true
-				}))
-				m := icapModule(t, addr, false)
-				mail := part(large[:size], flows)
-				mail.piece = 1460
-				if found := send(t, m, mail); len(found) > 0 {
-					t.Errorf("preview %d, %d octets, flows %v: %v", preview, size, flows, found)
-				}
-				if !bytes.Equal(<-got, []byte(large[:size])) {
-					t.Errorf("preview %d, %d octets, flows %v: others arrived", preview, size, flows)
-				}
+				t.Run(fmt.Sprintf("preview %d, %d octets, flows %v", preview, size, flows), func(t *testing.T) {
+					options := "Methods: RESPMOD\r\nAllow: 204\r\n"
+					if preview >= 0 {
+						options += "Preview: " + strconv.Itoa(preview) + "\r\n"
+					}
+					got := make(chan []byte, 1)
+					addr := serve(t, asICAP(options, func(s *icapSide) bool {
+						got <- bytes.Clone(s.all())
+						s.say(noContent)
+						return true
+					}))
+					m := icapModule(t, addr, false)
+					mail := part(large[:size], flows)
+					mail.piece = 1460
+					if found := send(t, m, mail); len(found) > 0 {
+						t.Errorf("found %v", found)
+					}
+					if !bytes.Equal(<-got, []byte(large[:size])) {
+						t.Error("other octets arrived")
+					}
+				})
 			}
 		}
 	}
@@ -258,11 +261,11 @@ func TestICAPGetsTheContent(t *testing.T) {
 
 // returnContent answers with content in chunks of a size, without the end of the body.
 func (s *icapSide) returnContent(content []byte, size int) {
-	var b bytes.Buffer
+	w := bufio.NewWriterSize(s.Conn, chunkSize)
 	for chunk := range slices.Chunk(content, size) {
-		fmt.Fprintf(&b, "%x\r\n%s\r\n", len(chunk), chunk)
+		fmt.Fprintf(w, "%x\r\n%s\r\n", len(chunk), chunk)
 	}
-	s.say(b.String())
+	_ = w.Flush()
 }
 
 func TestICAPReturnsContent(t *testing.T) {

@@ -271,7 +271,7 @@ func TestNeededParts(t *testing.T) {
 // A part that turns out to be unusual at its very end is still scanned, however large it is. If
 // there is no room to wait, all parts are scanned.
 func TestNeededLate(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "much to decompress, and TestNeededBeyond starts the same goroutines")
 	smtptest.CheckLeaks(t)
 	var b strings.Builder

@@ -121,7 +121,7 @@ func (s *clamdSide) frame() []byte {
 	if _, err := io.ReadFull(s.in, b); err != nil {
 		return nil
 	}
-	s.seen = append(s.seen, b...)
+	s.seen = appendDoubling(s.seen, b)
 	return b
 }
 

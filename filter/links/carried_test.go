@@ -11,6 +11,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
+	"sluice/internal/testkit/smtptest"
 )
 
 // aList writes octets as a list of numbers.
@@ -25,6 +26,15 @@ func aList(b []byte, format, sep string) string {
 // TestCarried: a program or archive anywhere in the markup becomes a leaf if
 // the page is a file, and not if mail programs show the page.
 func TestCarried(t *testing.T) {
+	smtptest.Slow(t)
+	checkCarried(t, func(w looking, m filtertest.Message) { filtertest.Cuts(t, w, m) })
+}
+
+func TestCarriedInOnePiece(t *testing.T) {
+	checkCarried(t, func(w looking, m filtertest.Message) { filtertest.Run(t, w, m) })
+}
+
+func checkCarried(t *testing.T, send func(looking, filtertest.Message)) {
 	b64 := base64.StdEncoding.EncodeToString(zip)
 	wrapped := ""
 	for s := b64; s != ""; s = s[min(len(s), 76):] {
@@ -64,7 +74,7 @@ func TestCarried(t *testing.T) {
 			}
 			found := false
 			w := looking{saw: func(_ *filter.Part, b []byte) { found = found || bytes.Contains(b, zip[:1900]) }}
-			filtertest.Cuts(t, w, filtertest.Message{Content: message(fields, c.page)})
+			send(w, filtertest.Message{Content: message(fields, c.page)})
 			if found != (c.found && file) {
 				t.Errorf("%s, file %v: found %v", c.what, file, found)
 			}

@@ -212,6 +212,7 @@ func missing(t *testing.T, page string, links []filter.Link) {
 // Pages are put together at random from what confuses tokenizers. Their
 // addresses have no scheme, so that only attributes reveal them.
 func TestHTMLOracle(t *testing.T) {
+	smtptest.Slow(t)
 	pieces := []string{
 		"<a href=", "<A HREF='", `<a title="x" href = "`, "//u%d.test/", "//u%d.test/?x&amp;y", "//u%d.test", "'", `"`, ">", "/>", " ", "</a>", "text", "<",
 		"<!--", "-->", "--!>", "<!-->", "--", "-", "!", "<script>", "</script>", "<script", "</script", "<style>", "</style>", "<title>", "</title >", "<textarea>", "</textarea/x>",

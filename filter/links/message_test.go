@@ -290,8 +290,14 @@ func TestLink(t *testing.T) {
 // Input made to be slow costs only a few times as much as plain text. With
 // quadratic cost the test would time out.
 func TestHostile(t *testing.T) {
-	smtptest.Long(t)
-	size := smtptest.Rounds(1 << 17)
+	smtptest.Slow(t)
+	readHostile(t, smtptest.Rounds(1<<17))
+}
+
+// Short input cannot show the cost, but it shows a panic or a loop without end.
+func TestShortHostile(t *testing.T) { readHostile(t, 1<<13) }
+
+func readHostile(t *testing.T, size int) {
 	for _, unit := range []string{
 		".", ":", "a.", "a:", "://", "http:", "http://", "http://a", "http://a.b:", "(dot)", "[.]", "a(dot)", " [.] a", "a.b@", "h**p:",
 		"<", "<a ", "<a href=", "<a href='", "<!--", "-->", "<!-->", "<script>", "</script", "<style>url(", "<title><a href='", "&", "&#", "&amp", "&a;",

@@ -16,6 +16,7 @@ import (
 	"sluice/filter/filtertest"
 	vocabulary "sluice/internal/filter/markup"
 	"sluice/internal/parse/css"
+	"sluice/internal/testkit/smtptest"
 )
 
 // compose joins n random items of a list, in which "|" separates and N is a number.
@@ -47,6 +48,13 @@ func readMail(t *testing.T, page string, sizes ...int) string {
 
 // Single octets never reach repeatTag and readLayout, so they show what those must do.
 func TestRepeatedTags(t *testing.T) {
+	smtptest.Slow(t)
+	checkRepeatedTags(t, 150)
+}
+
+func TestSomeRepeatedTags(t *testing.T) { checkRepeatedTags(t, 30) }
+
+func checkRepeatedTags(t *testing.T, pages int) {
 	r := rand.New(rand.NewPCG(1, 2))
 	layout := "<tr>|</tr>|</td>|<TD align=\"left\" style=\"color:red;margin:0\">|<td title='a>b'>|<o:p>|</div>|</div>|</span>|<br/>| |\r\n|\n    |\t|"
 	others := `<style>.a,#b p{display:none}</style>|<p class="c a">|<div id=b>|<i hidden>|</i>|<table bgcolor="black">|</table>|` +
@@ -54,7 +62,7 @@ func TestRepeatedTags(t *testing.T) {
 		`<a href="http://a.test/N">|</a>|<td background="http://b.test/">|<td style="a:url(//c.test)">|<td title="<a href=//dN.test>">|` +
 		`<!--[if mso]><tr> <td style="top:0"><![endif]-->|<!--|-->|word|$1|,000|million|www.|example.com| [dot] |&nbsp;|é|< |` +
 		`<td style="widthN:0;` + strings.Repeat("top:0;", 100) + `">|` + strings.Repeat(" ", longestIndent)
-	for range 150 {
+	for range pages {
 		page := "<p>Dear" + compose(r, 20<<r.IntN(7), strings.Repeat(layout, 1+r.IntN(8))+others)
 		want := readMail(t, page, slices.Repeat([]int{1}, len(page))...)
 		for _, sizes := range [][]int{nil, filtertest.RandomSizes(r, len(page))} {
