@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // report does what a report by an operator does, with the sketch as other pods get it.
@@ -32,6 +34,7 @@ func convicts(t *testing.T, c *Catalogue, text, sender string) bool {
 
 // A footer convicts no other text, whoever has used it before. Copies of the message are found.
 func TestFooters(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine")
 	n := uint64(0)
 	words := func(count int) string { n++; return text(n, count) + " " }
 	for _, earlier := range []string{"", "a", "aaaa", "ab", "abcde"} { // a letter for each message's sender
@@ -89,6 +92,7 @@ func TestFrames(t *testing.T) {
 
 // Changed and padded copies are not taken for other messages with the same footer.
 func TestCopiesAreNoPassages(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine")
 	const trials = 200
 	random := rand.New(rand.NewPCG(1, 1))
 	for _, v := range []struct {
@@ -123,6 +127,8 @@ func TestCopiesAreNoPassages(t *testing.T) {
 
 // Several changes close to each other are not the different middle of a frame.
 func TestRecallOfChangedCopies(t *testing.T) {
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "one goroutine")
 	const trials, mostMissed = 3000, 15 // 99.5 % are found
 	random, missed := rand.New(rand.NewPCG(1, 2)), 0
 	var c *Catalogue

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // A writer returns new random words at each call.
@@ -37,9 +39,17 @@ func isCaught(c *Catalogue, s *Sketch, sender string) bool {
 
 // A report of a scam stops its copies, and no other request of the service that it came through.
 func TestServices(t *testing.T) {
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "one goroutine")
+	checkServices(t, 150)
+}
+
+func TestSomeServices(t *testing.T) { checkServices(t, 15) }
+
+func checkServices(t *testing.T, services int) {
 	random, w := rand.New(rand.NewPCG(1, 3)), new(writer)
 	oneOf := func(all ...int) int { return all[random.IntN(len(all))] }
-	for range 150 {
+	for range services {
 		size, above, length, parts := oneOf(50, 125, 400, 1500), oneOf(0, 50, 100), oneOf(8, 12, 30, 300), oneOf(1, 2)
 		earlier, copies, known, operator := oneOf(5, 8, 30), oneOf(1, 3, 10), above == 100 || oneOf(0, 1) == 1, oneOf(0, 1) == 1
 		if above == 100 && parts == 2 {
@@ -95,7 +105,14 @@ func TestServices(t *testing.T) {
 
 // A letter does not become a template by being sent often.
 func TestLettersAreNoTemplates(t *testing.T) {
-	const trials = 100
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "one goroutine")
+	checkLetters(t, 100, 95)
+}
+
+func TestSomeLettersAreNoTemplates(t *testing.T) { checkLetters(t, 10, 8) }
+
+func checkLetters(t *testing.T, trials, leastReworded int) {
 	random, w := rand.New(rand.NewPCG(1, 4)), new(writer)
 	reword := func(top, rest string) string {
 		words := strings.Fields(top + rest)
@@ -116,8 +133,8 @@ func TestLettersAreNoTemplates(t *testing.T) {
 		{"padding", (*Good).Add, func(top, rest string) string { return top + rest + w.words(40) }, trials},
 		{"padding in text and HTML", (*Good).Add, func(top, rest string) string { return strings.Repeat(top+rest+w.words(40), 2) }, trials},
 		{"padding above a last line", (*Good).Add, func(top, rest string) string { return top + rest + w.words(30) + text(0, 20) }, trials},
-		{"other words", (*Good).Add, reword, 95},
-		{"other words from a known sender", (*Good).AddKnown, reword, 95},
+		{"other words", (*Good).Add, reword, leastReworded},
+		{"other words from a known sender", (*Good).AddKnown, reword, leastReworded},
 	} {
 		caught := 0
 		for range trials {

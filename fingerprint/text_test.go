@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // wordsOf returns the words of a text that arrives in pieces of the given size.
@@ -81,6 +83,7 @@ func FuzzText(f *testing.F) {
 
 // Single octets never reach readPlain, so they show what it must do.
 func TestPlainWords(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine")
 	r := rand.New(rand.NewPCG(1, 2))
 	bits := strings.Split(" | | | |\r\n    |a|Word|sixteenlettersss|www|WWW.|12|ﷺ|.|,|(|:|@|$|7|http://|https://|é|\u00a0|漢|"+strings.Repeat("Y7", 32)+"|"+strings.Repeat("x", 250), "|")
 	for range 2000 {
