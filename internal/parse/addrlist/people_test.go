@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // describePeople returns "alias>mailbox" for each entry and the notes but headings, without the domain s.test.
@@ -157,6 +159,7 @@ func checkImport(t *testing.T, text string, seed uint64) {
 }
 
 func TestImportsOfPieces(t *testing.T) {
+	smtptest.Slow(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for seed := range uint64(2000) {
 		a, b := imports[random.IntN(len(imports))].text, imports[random.IntN(len(imports))].text
