@@ -60,7 +60,7 @@ func runOnRedis(t *testing.T, r released.Release, server *smtptest.Redis, sample
 	pod.await("ready")
 	defer stopPods([]*child{pod})
 
-	counted := map[released.Release]string{released.First: `"good":1,`, released.Second: `"bad":1,`, released.Third: `"bad":1,`, released.Fourth: `"bad":1,`, released.Fifth: `"bad":1,`}[r] // Sixth has no count for the client
+	counted := map[released.Release]string{released.First: `"good":1,`, released.Second: `"bad":1,`, released.Third: `"bad":1,`, released.Fourth: `"bad":1,`, released.Fifth: `"bad":1,`}[r] // later ones have no count for the client
 	// A pod knows nothing until it has connected to Redis: hence the repetitions.
 	for route, want := range map[string]string{"/-/lists": `"list":"block","entry":"command.test"`, "/-/explain?subject=127.0.0.1": counted} {
 		smtptest.Await(t, patience, want, func() bool {
