@@ -146,3 +146,50 @@ func TestReleasedStepsAreRead(t *testing.T) {
 		t.Errorf("got %+v and %+v: %v", q, steps, err)
 	}
 }
+
+// withReleasedKey returns settings with the key that the program derives from the samples' console.secret.
+func withReleasedKey() Config {
+	key := released.Keys().Hash("tracking")
+	return Config{Now: time.Now, MoreKeys: [][]byte{key[:]}}
+}
+
+func TestReleasedNotesAndNamesAreFoundByMessageID(t *testing.T) {
+	released.Seventh.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		archive := archiveOf()
+		archive.Stores, archive.Keys = []store.Store{released.Seventh.Store(t)}, released.Keys()
+		l := NewLog(New(withReleasedKey()), nil, archive)
+		for id, want := range map[string]string{
+			"points.1@partner.test": `pat@partner.test "Pat Miller", headers.reply_malformed 1.25 {0.5 set}, links.hosting 2 {0 }, links.short 0 {1.2 same_cause}`,
+			"erased.1@partner.test": `kim@partner.test ""`,
+			"other.1@partner.test":  "",
+		} {
+			got := ""
+			for _, o := range mustSearch(t, l, Query{Owners: everybody, MessageID: id}).Mail {
+				got += fmt.Sprintf("%s %q", o.From, o.HeaderFrom)
+				for _, f := range slices.Concat(o.Findings, o.Excused) {
+					got += fmt.Sprintf(", %s %v {%v %s}", f.Rule, f.Score, f.Note.Given, f.Note.Why)
+				}
+			}
+			if got != want {
+				t.Errorf("%s: got %s, want %s", id, got, want)
+			}
+		}
+	})
+}
+
+func TestReleasedPodSearchesByMessageID(t *testing.T) {
+	const id = "hello.1@partner.test"
+	released.Seventh.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		wanted := ordinary(1, time.Now())
+		wanted.MessageID = id
+		l := one(withReleasedKey(), wanted, ordinary(2, time.Now()))
+		ours := l.answerSearch(t.Context(), []byte(released.Seventh.Read(t, "calls/32-call")))
+		for want, body := range map[string][]byte{wanted.ID: ours, "9JANPVQ3X2WQ6.1": []byte(released.Seventh.Read(t, "calls/32-answer"))} {
+			logs, nodes := pods(withReleasedKey(), "asking", "answering")
+			nodes[1].Handle(searchCall, func(context.Context, []byte) []byte { return body })
+			if got := ids(t, logs[0], Query{Owners: everybody, MessageID: id}); !slices.Equal(got, []string{want}) {
+				t.Errorf("got %q, want %s", got, want)
+			}
+		}
+	})
+}

@@ -1,13 +1,17 @@
 package correspondents
 
 import (
+	"log/slog"
 	"net/mail"
 	"strings"
 	"testing"
+	"time"
 
 	"sluice/cluster"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/testkit/released"
 	"sluice/policy"
+	"sluice/store"
 	"sluice/stream/wire"
 )
 
@@ -31,6 +35,26 @@ func TestReleasedStampAndFactsHold(t *testing.T) {
 				if b.has(fact, mailbox, "partner.test", more) != want {
 					t.Errorf("%s has the fact %q: want %v", mailbox, fact, want)
 				}
+			}
+		}
+	})
+}
+
+func TestReleasedOwnMessageIDIsKnown(t *testing.T) {
+	sent, err := mail.ReadMessage(strings.NewReader(released.Seventh.Read(t, "sent.eml")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	sentAs, _ := cutID([]byte(sent.Header.Get("Message-ID")))
+	released.Seventh.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		pod := cluster.New(cluster.Config{Secrets: released.Second.Secrets(t)})
+		tables := &persist.Tables{Keys: released.Keys(), Log: slog.Default(), Pod: pod, Stores: store.NewSet(released.Seventh.Store(t))}
+		go tables.Run(t.Context())
+		time.Sleep(time.Minute)
+		b := &Book{Memory: pod}
+		for id, want := range map[string]bool{sentAs: true, "erased.1@partner.test": false} {
+			if b.has(ownID, "", "", id) != want {
+				t.Errorf("%s is of our own mail: want %v", id, want)
 			}
 		}
 	})

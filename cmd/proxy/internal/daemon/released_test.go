@@ -238,3 +238,19 @@ func TestReleasedRoutesStay(t *testing.T) {
 		}
 	})
 }
+
+// The points for everybody are in the checkpoint, and the action for firm is in the journal.
+func TestReleasedPointsAndActionOfARuleHold(t *testing.T) {
+	released.Seventh.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		inForce := startOnBucket(t, released.Seventh, "bucket", "").site.Policy()
+		for domain, want := range map[string]policy.Effect{"school.test": {Score: 1.25}, "firm.test": {Score: 1.25, Action: policy.Reject}} {
+			c := &policy.Case{
+				Scope:    inForce.Scope(policy.Mailbox{Local: "sue", Domain: domain}),
+				Findings: []policy.Finding{{Module: "headers", Rule: "headers.reply_malformed", Score: 0.5}},
+			}
+			if got := inForce.Effect(c, &c.Findings[0]); got != want {
+				t.Errorf("%s: got %+v, want %+v", domain, got, want)
+			}
+		}
+	})
+}

@@ -2,6 +2,7 @@ package setup
 
 import (
 	"os"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -35,5 +36,17 @@ func TestReleasedIdentityAndRelayTriesAreRecalled(t *testing.T) {
 	}
 	if mark, err := markTry("mail.y.test:25", time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC), folder); err == nil {
 		t.Errorf("the week has a third try: %s", mark)
+	}
+}
+
+// The plans for a host that is set up have no domains.
+func TestReleasedPlansOfChangesAreRecalled(t *testing.T) {
+	for sample, want := range map[string]*Answers{
+		"setup-model":    {LLMURL: "http://127.0.0.1:9/v1", LLMModel: "small:4b", LLMSend: "header", LLMRead: "regulars"},
+		"setup-addition": {MoreLists: yes},
+	} {
+		if a := readAnswers(released.Seventh.Path(t, sample)); !reflect.DeepEqual(a, want) || a.Check() != nil {
+			t.Errorf("%s: got %+v, want %+v", sample, a, want)
+		}
 	}
 }
