@@ -17,6 +17,7 @@ import (
 	"sluice/filter/filtertest"
 	"sluice/filter/literal"
 	"sluice/internal/testkit/smtptest"
+	"sluice/policy"
 )
 
 // message puts content into a message of one part.
@@ -307,9 +308,15 @@ func readHostile(t *testing.T, size int) {
 	} {
 		for _, kind := range []bool{false, true} {
 			text := strings.Repeat(unit, size/len(unit))
-			drive{html: kind}.run(t, text)
-			drive{html: kind}.run(t, "<script>"+text, 100, 1000, 10000)
-			drive{html: kind}.run(t, `<a href="http://a.test/`+text)
+			read := func(content string, sizes ...int) {
+				_, findings := drive{html: kind}.run(t, content, sizes...)
+				if slices.ContainsFunc(findings, func(f policy.Finding) bool { return f.Rule == "links.failed" }) {
+					t.Errorf("%.60q, HTML %v: %v", content, kind, findings)
+				}
+			}
+			read(text)
+			read("<script>"+text, 100, 1000, 10000)
+			read(`<a href="http://a.test/` + text)
 		}
 	}
 }
