@@ -18,6 +18,7 @@ import (
 // writeBySetup returns the file that setup writes with its default answers, for a Postfix at server that has no alias.
 func writeBySetup(t *testing.T, resolver, server string) string {
 	h := &setup.Host{Root: t.TempDir(), IsRoot: true, DNS: dns.Settings{Servers: []string{resolver}}, TryPort: func(string) error { return nil }}
+	h.MakeTLSKey, h.MakeDKIMKey = sharedRSAKey, sharedRSAKey
 	h.Run = func(_ context.Context, _ *syscall.Credential, program string, args ...string) (string, error) {
 		return map[string]string{
 			"postconf -x": "myhostname = mx.school.test\nmydestination = school.test\n", "postconf -M": server + " inet n - y - - smtpd\n",

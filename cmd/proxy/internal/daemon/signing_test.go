@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	oracle "github.com/emersion/go-msgauth/dkim"
@@ -115,8 +116,14 @@ func (h *smartHost) publishKeys() {
 	h.dns.Set(h.t, zone...)
 }
 
+var sharedRSAKey = sync.OnceValues(func() ([]byte, error) { return signing.MakeKey(signing.RSA) })
+
+// makeSigningKey returns the file of a key. For RSA it is always the same key, as one takes long to make.
 func makeSigningKey(t *testing.T, algorithm string) string {
-	key, err := signing.MakeKey(algorithm)
+	key, err := sharedRSAKey()
+	if algorithm != signing.RSA {
+		key, err = signing.MakeKey(algorithm)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,6 +137,7 @@ func (h *smartHost) hasProblem(words string) bool {
 }
 
 func TestKeyWithoutRecordIsAdviceUntilMailDependsOnIt(t *testing.T) {
+	t.Parallel()
 	more := fmt.Sprintf("dkim: [{domain: x.test, selector: r, key: %q}]", makeSigningKey(t, signing.RSA))
 	h := startSmartHost(t, more)
 	smtptest.Await(t, smtptest.Patience, "the status line", func() bool { return h.hasProblem("does not confirm") })

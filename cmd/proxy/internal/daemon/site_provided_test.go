@@ -97,7 +97,7 @@ func TestProvidedSecrets(t *testing.T) {
 	t.Parallel()
 	h := startProvidedHost(t)
 	const token, password = "a-given-token-0123456789", "a-given-password-0123456789"
-	text, _ := signing.MakeKey(signing.RSA)
+	text, _ := sharedRSAKey()
 	key, _ := signing.ParseKey("shop.test", "s1", text)
 	pem, _ := json.Marshal(string(text))
 	var result provision.Result

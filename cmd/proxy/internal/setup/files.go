@@ -18,7 +18,6 @@ import (
 	"text/template"
 	"time"
 
-	"sluice/internal/cluster/acme"
 	"sluice/internal/outgoing/signing"
 	"sluice/internal/vault"
 )
@@ -47,7 +46,7 @@ type file struct {
 func (p *Plan) listFiles() []file {
 	files := []file{{consoleSecret, true, makeSecret}}
 	if p.relay != "" {
-		files = append(files, file{dkimKey, true, makeDKIMKey})
+		files = append(files, file{dkimKey, true, p.host.MakeDKIMKey})
 	}
 	if p.answers.Store == storeMail {
 		files = append(files, file{vaultKey, true, func() ([]byte, error) {
@@ -59,7 +58,7 @@ func (p *Plan) listFiles() []file {
 		files = append(files, file{relayPassword, true, makeSecret})
 	}
 	if p.answers.TLSCert == "" {
-		files = append(files, file{tlsKey, true, acme.MakeRSAKey})
+		files = append(files, file{tlsKey, true, p.host.MakeTLSKey})
 	}
 	if p.isSelfSigned() {
 		files = append(files, file{tlsCert, false, p.makeCertificate})

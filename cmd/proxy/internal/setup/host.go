@@ -26,6 +26,7 @@ import (
 	"github.com/mattn/go-isatty"
 
 	"sluice/dns"
+	"sluice/internal/cluster/acme"
 )
 
 // ConfigFile is where the packaged service has its configuration.
@@ -61,6 +62,8 @@ type Host struct {
 	Run func(ctx context.Context, as *syscall.Credential, program string, args ...string) (string, error)
 	// TryPort returns the error of listening at an address.
 	TryPort func(address string) error
+	// MakeTLSKey and MakeDKIMKey return a new private key as PEM.
+	MakeTLSKey, MakeDKIMKey func() ([]byte, error)
 }
 
 // ThisHost returns the machine on which the program runs.
@@ -74,6 +77,8 @@ func ThisHost() *Host {
 		PostfixPort: 10025,
 		Run:         runProgram,
 		TryPort:     tryPort,
+		MakeTLSKey:  acme.MakeRSAKey,
+		MakeDKIMKey: makeDKIMKey,
 	}
 	h.Name, _ = os.Hostname()      // without a name, --hostname is asked for
 	all, _ := net.InterfaceAddrs() // likewise

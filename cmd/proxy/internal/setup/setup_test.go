@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -33,12 +34,31 @@ type fakeHost struct {
 	group   bool
 }
 
+// A keyStock has keys for all hosts, as an RSA key takes longer to make than the rest of a setup.
+type keyStock struct {
+	make func() ([]byte, error)
+	keys sync.Map // by number: a function that returns the key
+}
+
+var tlsKeys, dkimKeys = &keyStock{make: ThisHost().MakeTLSKey}, &keyStock{make: ThisHost().MakeDKIMKey}
+
+// deal returns one host's source of keys. It gives no key twice, so a key that is made again shows as a change.
+func (s *keyStock) deal() func() ([]byte, error) {
+	dealt := 0
+	return func() ([]byte, error) {
+		dealt++
+		key, _ := s.keys.LoadOrStore(dealt, sync.OnceValues(s.make))
+		return key.(func() ([]byte, error))()
+	}
+}
+
 func newHost(t *testing.T) *fakeHost {
 	t.Parallel()
 	h := &fakeHost{t: t, names: smtptest.StartDNS(t, "y.test. 60 IN MX 10 mx.y.test.", "mx.y.test. 60 IN A 192.0.2.1", "far.y.test. 60 IN A 127.0.0.1")}
 	h.Host = Host{
 		Root: t.TempDir(), IsRoot: true, Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")},
 		DNS: dns.Settings{Servers: []string{h.names.Addr}}, PostfixPort: 10025, Run: h.run,
+		MakeTLSKey: tlsKeys.deal(), MakeDKIMKey: dkimKeys.deal(),
 		TryPort: func(address string) error {
 			if slices.Contains(h.taken, address) {
 				return syscall.EADDRINUSE
