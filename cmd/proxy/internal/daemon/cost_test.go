@@ -45,7 +45,8 @@ stores: [{name: a, url: "file://`+t.TempDir()+`"}]
 const patchShop = "PATCH /settings/tenant:shop "
 
 func TestCostsGrowInProportion(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "one request after the other")
 	for name, requests := range map[string]func(n int) []string{
 		"aliases": func(n int) []string {
 			same := patchShop + `{"aliases": {` + joinEach(n, `"a#@s.test": "u#@s.test"`) + `}}`

@@ -202,6 +202,7 @@ func (s *storedSite) wantInHistory(text string) {
 const addShop = `PUT /tenants/shop {"domains": ["shop.test"], "tokens": [{"name": "portal", "role": "admin"}]}`
 
 func TestNothingExpiresByAClockThatIsAhead(t *testing.T) {
+	t.Parallel()
 	for _, restarts := range []bool{false, true} {
 		s := newStoredSite(t)
 		s.start(0)
@@ -245,6 +246,7 @@ func TestNothingExpiresByAClockThatIsAhead(t *testing.T) {
 }
 
 func TestAWeekOffNeedsNobody(t *testing.T) {
+	t.Parallel()
 	s := newStoredSite(t)
 	s.start(-15 * oneDay)
 	s.shelve(vault.Copy, "school", "old")
@@ -256,6 +258,7 @@ func TestAWeekOffNeedsNobody(t *testing.T) {
 }
 
 func TestChangesOutliveAClockThatIsBehind(t *testing.T) {
+	t.Parallel()
 	for _, hasMark := range []bool{true, false} { // a store of an older version has none
 		s := newStoredSite(t)
 		s.start(0)
@@ -282,6 +285,7 @@ func TestChangesOutliveAClockThatIsBehind(t *testing.T) {
 }
 
 func TestTenantMadeWhileTheClockWasAhead(t *testing.T) {
+	t.Parallel()
 	for _, restarts := range []bool{false, true} {
 		s := newStoredSite(t)
 		s.start(0)
@@ -303,6 +307,7 @@ func TestTenantMadeWhileTheClockWasAhead(t *testing.T) {
 }
 
 func TestNewStoresAreNoAnswer(t *testing.T) {
+	t.Parallel()
 	s, old := newStoredSite(t), storetest.NewFaulty("old")
 	s.buckets = []*storetest.Faulty{old}
 	s.start(0)
@@ -333,6 +338,7 @@ func TestNewStoresAreNoAnswer(t *testing.T) {
 }
 
 func TestEmptyAndEmptiedFolder(t *testing.T) {
+	t.Parallel()
 	s := newStoredSite(t)
 	s.start(0)
 	s.wantIn("empty", s.shown(), "The stores were empty when Sluice started", `reason="empty"} 1`)
@@ -353,57 +359,66 @@ func TestEmptyAndEmptiedFolder(t *testing.T) {
 }
 
 func TestBackupAndRestore(t *testing.T) {
+	t.Parallel()
 	for _, announces := range []bool{false, true} {
-		s, backup := newStoredSite(t), t.TempDir()
-		s.isDown = true
-		s.start(0)
-		s.ask(addShop, "portal")
-		s.shelve(vault.Copy, "shop", "erased later")
-		for range 3 {
-			s.shelve(vault.Waiting, "school", "waits")
-		}
-		s.stop()
-		if marks, _ := filepath.Glob(s.folder + "/mark/1/*"); !announces && page(t, marks[0]) == "" {
-			t.Log("this file system does not keep when a file was created")
-			continue
-		}
-		if err := os.CopyFS(backup, os.DirFS(s.folder)); err != nil {
-			t.Fatal(err)
-		}
-		s.isDown = false
-		s.start(0)
-		s.await("delivery", func() bool { return len(s.home.Messages()) == 3 })
-		s.ask("DELETE /vault/ann@shop.test", `"copies":1`)
-		s.ask(`PUT /tenants/late {"domains": ["late.test"]}`, "late.test")
-		s.stop()
-
-		if s.folder = backup; announces { // and nothing else tells, as with a snapshot
-			marks, _ := filepath.Glob(backup + "/mark/1/*")
-			writeFile(t, marks[0], "")
-			writeFile(t, backup+"/mark.restored", "")
-		}
-		for range 2 {
-			s.start(0)
-			s.await("pass", func() bool { return s.shelving.spool.Status().Withheld == 3 })
-			s.wantIn("restored", s.shown(), "was put back from a copy of about", "Tokens in force: shop/portal.", "have come back: 3.", "!waiting for its server", `reason="restored"} 1`)
-		}
-		s.ask("GET /copies?rcpt=ann@shop.test", "erased later")
-		s.ask("GET /tenants", "shop.test", "!late.test")
-		s.offset.Store(int64(time.Minute))
-		s.shelve(vault.Waiting, "school", "new mail")
-		s.await("new mail", func() bool { return len(s.home.Messages()) > 3 })
-		if got := s.home.Messages(); len(got) != 4 || !strings.Contains(string(got[3].Content), "new mail") {
-			t.Fatalf("%d messages were delivered, want the new one as the fourth", len(got))
-		}
-		s.confirm("stores")
-		s.await("delivery", func() bool { return len(s.home.Messages()) == 7 })
-		s.start(0)
-		s.wantIn("confirmed", s.shown(), "!put back")
-		s.stop()
+		t.Run(fmt.Sprint("announced ", announces), func(t *testing.T) {
+			t.Parallel()
+			backUpAndRestore(t, announces)
+		})
 	}
 }
 
+func backUpAndRestore(t *testing.T, announces bool) {
+	s, backup := newStoredSite(t), t.TempDir()
+	s.isDown = true
+	s.start(0)
+	s.ask(addShop, "portal")
+	s.shelve(vault.Copy, "shop", "erased later")
+	for range 3 {
+		s.shelve(vault.Waiting, "school", "waits")
+	}
+	s.stop()
+	if marks, _ := filepath.Glob(s.folder + "/mark/1/*"); !announces && page(t, marks[0]) == "" {
+		t.Log("this file system does not keep when a file was created")
+		return
+	}
+	if err := os.CopyFS(backup, os.DirFS(s.folder)); err != nil {
+		t.Fatal(err)
+	}
+	s.isDown = false
+	s.start(0)
+	s.await("delivery", func() bool { return len(s.home.Messages()) == 3 })
+	s.ask("DELETE /vault/ann@shop.test", `"copies":1`)
+	s.ask(`PUT /tenants/late {"domains": ["late.test"]}`, "late.test")
+	s.stop()
+
+	if s.folder = backup; announces { // and nothing else tells, as with a snapshot
+		marks, _ := filepath.Glob(backup + "/mark/1/*")
+		writeFile(t, marks[0], "")
+		writeFile(t, backup+"/mark.restored", "")
+	}
+	for range 2 {
+		s.start(0)
+		s.await("pass", func() bool { return s.shelving.spool.Status().Withheld == 3 })
+		s.wantIn("restored", s.shown(), "was put back from a copy of about", "Tokens in force: shop/portal.", "have come back: 3.", "!waiting for its server", `reason="restored"} 1`)
+	}
+	s.ask("GET /copies?rcpt=ann@shop.test", "erased later")
+	s.ask("GET /tenants", "shop.test", "!late.test")
+	s.offset.Store(int64(time.Minute))
+	s.shelve(vault.Waiting, "school", "new mail")
+	s.await("new mail", func() bool { return len(s.home.Messages()) > 3 })
+	if got := s.home.Messages(); len(got) != 4 || !strings.Contains(string(got[3].Content), "new mail") {
+		t.Fatalf("%d messages were delivered, want the new one as the fourth", len(got))
+	}
+	s.confirm("stores")
+	s.await("delivery", func() bool { return len(s.home.Messages()) == 7 })
+	s.start(0)
+	s.wantIn("confirmed", s.shown(), "!put back")
+	s.stop()
+}
+
 func TestStolenSecretCanGoAtOnce(t *testing.T) {
+	t.Parallel()
 	s := newStoredSite(t)
 	s.start(0)
 	s.ask(addShop, "portal")

@@ -15,7 +15,7 @@ import (
 )
 
 // openNotices collects this pod's problems on a timer, and has operators told of them by mail and by webhook.
-func openNotices(m *staffMailer, status *statusPage, pod *pod, keeper *keeper, resolver *dns.Resolver, keys seal.Keys, phase *phase) service {
+func openNotices(m *staffMailer, status *statusPage, pod *pod, keeper *keeper, resolver *dns.Resolver, keys seal.Keys, clock *noticeClock, phase *phase) service {
 	here, hook := m.site, &notice.Webhook{LookupHost: resolver.LookupHost}
 	target := func() string { return string(here.Config().Console.Webhook) }
 	var failure atomic.Pointer[error] // of the last post
@@ -62,7 +62,7 @@ func openNotices(m *staffMailer, status *statusPage, pod *pod, keeper *keeper, r
 				prepare()
 				process.Every(ctx, notice.Interval, prepare)
 			})
-			tellProblems(ctx, status, ways)
+			tellProblems(ctx, status, ways, clock)
 		}),
 		report: func(_ context.Context, r *report) {
 			if reply := m.refusal.Load(); reply != nil {
@@ -78,6 +78,12 @@ func openNotices(m *staffMailer, status *statusPage, pod *pod, keeper *keeper, r
 	}
 }
 
+// A noticeClock times the rounds of notices. Tests have a faster one.
+type noticeClock struct {
+	interval time.Duration
+	now      func() time.Time
+}
+
 // A noticeWay is the mail or the webhook.
 type noticeWay struct {
 	*notice.Notifier
@@ -91,18 +97,18 @@ func (w noticeWay) answer(ctx context.Context, body []byte) []byte {
 	return w.Answer(ctx, body)
 }
 
-// tellProblems gives each way a round every notice.Interval. One that is still busy leaves a round out, and holds up no other.
-func tellProblems(ctx context.Context, status *statusPage, ways []noticeWay) {
+// tellProblems gives each way a round at each interval. One that is still busy leaves a round out, and holds up no other.
+func tellProblems(ctx context.Context, status *statusPage, ways []noticeWay, clock *noticeClock) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	busy := make([]sync.Mutex, len(ways))
-	process.Every(ctx, notice.Interval, func() {
+	process.Every(ctx, clock.interval, func() {
 		found := status.collect(ctx, report{isTimed: true}).Problems
 		for i, w := range ways {
 			if w.isOn() && ctx.Err() == nil && busy[i].TryLock() {
 				running.Go(func() {
 					defer busy[i].Unlock()
-					w.Round(ctx, found, time.Now().In(status.site.Zone("")))
+					w.Round(ctx, found, clock.now().In(status.site.Zone("")))
 				})
 			}
 		}

@@ -3,7 +3,6 @@ package daemon
 import (
 	"encoding/json"
 	"fmt"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -25,6 +24,7 @@ func (h *smartHost) mailer() *staffMailer {
 }
 
 func TestStatusCommandAndGaugeAgree(t *testing.T) {
+	t.Parallel()
 	const dead = "antivirus: {engines: [{name: clamav, address: 'unix:/no/such/socket'}]}\n"
 	for _, c := range []struct{ more, code, reply, state, headline string }{
 		{"shadow: true\n", "shadow_mode", "250", "ok", "Mail is flowing."},
@@ -35,9 +35,7 @@ func TestStatusCommandAndGaugeAgree(t *testing.T) {
 	} {
 		h := startHostWith(t, func(dns, remote string) string {
 			if c.code == "server_down" {
-				closed := httptest.NewUnstartedServer(nil)
-				remote = closed.Listener.Addr().String()
-				closed.Close()
+				remote = smtptest.FreeAddr(t)
 			}
 			return fmt.Sprintf("hostname: mx.test\nadmin: {address: '127.0.0.1:0'}\nlisteners: [{name: in, address: '127.0.0.1:0'}]\ngreylist: off\n"+
 				"thresholds: {reject: 1000}\ndns: {servers: [%q]}\nroutes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n", dns, remote) + c.more

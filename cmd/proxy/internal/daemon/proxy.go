@@ -23,6 +23,7 @@ import (
 	"sluice/dns"
 	"sluice/internal/filter/abuse"
 	"sluice/internal/filter/linklist"
+	"sluice/internal/problem/notice"
 	"sluice/maillog"
 	"sluice/quarantine"
 	"sluice/store"
@@ -52,6 +53,7 @@ type Proxy struct {
 	sockets  []*process.Socket
 	from     process.Inheritance
 	began    time.Time
+	notices  noticeClock
 	services []row
 	phase
 
@@ -85,6 +87,7 @@ type Proxy struct {
 func New(ctx context.Context, loaded *assemble.Loaded, o Options) (*Proxy, error) {
 	conf := site.Config{Loaded: loaded}
 	p := &Proxy{options: o, began: time.Now(), lines: maillog.NewRing(o.Log), phase: phase{serving: make(chan struct{})}}
+	p.notices = noticeClock{notice.Interval, time.Now}
 	p.log = maillog.NewLogger(p.lines, conf.Log)
 	process.QuietLibraries(p.log)
 	p.notReady("starting")
