@@ -20,6 +20,7 @@ var offices = flag.Int("offices", 40, "the number of histories in TestEachReadin
 //
 // The long form is: go test ./cmd/proxy/internal/site -run EachReading -offices 2000
 func TestEachReadingIsRecorded(t *testing.T) {
+	smtptest.Slow(t)
 	smtptest.NeedVirtualTime(t)
 	done := map[string]int{}
 	for seed, failed := *firstLife, 0; seed < *firstLife+*offices && failed < 3; seed++ {
@@ -35,6 +36,13 @@ func TestEachReadingIsRecorded(t *testing.T) {
 		}
 	}
 	t.Log(done)
+}
+
+// TestReadingsInAFewOffices has the first histories of TestEachReadingIsRecorded.
+func TestReadingsInAFewOffices(t *testing.T) {
+	for seed := range 4 {
+		smtptest.Bubble(t, func(t *testing.T) { (&office{life: newLife(t, seed), done: map[string]int{}}).work() })
+	}
 }
 
 // An office is one tenant with a few people.
