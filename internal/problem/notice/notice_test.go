@@ -11,6 +11,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/internal/problem"
+	"sluice/internal/testkit/smtptest"
 	"sluice/store/seal"
 )
 
@@ -129,6 +130,7 @@ var (
 )
 
 func TestFaultsInTurn(t *testing.T) {
+	smtptest.Slow(t)
 	s := newSite(t)
 	s.pass(2*time.Minute, clamd).want("Mail is waiting: clamd is down\nMail is waiting, since 12:00 CET.")
 	s.pass(2*day, clamd).want("Still open", "Still open")
@@ -161,7 +163,15 @@ func TestProblemThatGetsWorse(t *testing.T) {
 }
 
 func TestFlapping(t *testing.T) {
-	for _, phase := range []time.Duration{Interval, time.Minute, 3 * time.Minute, 10 * time.Minute, 2 * time.Hour} {
+	smtptest.Slow(t)
+	checkFlapping(t, Interval, time.Minute, 3*time.Minute, 10*time.Minute, 2*time.Hour)
+}
+
+func TestFlappingEveryTenMinutes(t *testing.T) { checkFlapping(t, 10*time.Minute) }
+
+// checkFlapping has a problem come and go for a day, at each of these paces.
+func checkFlapping(t *testing.T, phases ...time.Duration) {
+	for _, phase := range phases {
 		s := newSite(t)
 		for range day / phase / 2 {
 			s.pass(phase, clamd).pass(phase)
