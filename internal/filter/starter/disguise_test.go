@@ -23,6 +23,7 @@ import (
 	"golang.org/x/net/html/charset"
 
 	"sluice/filter"
+	"sluice/internal/testkit/smtptest"
 )
 
 // A spelling writes some share of the letters in plain as those at the same place in alike.
@@ -158,7 +159,14 @@ func findLosses(t *testing.T, name, message string, spellings []spelling) (losse
 	return losses
 }
 
-func TestDisguiseGainsNothing(t *testing.T) { checkExamples(t, "examples/unwanted-*.tsv", spellings) }
+func TestDisguiseGainsNothing(t *testing.T) {
+	smtptest.Slow(t)
+	checkExamples(t, "examples/unwanted-*.tsv", spellings)
+}
+
+func TestDisguiseGainsNothingInGerman(t *testing.T) {
+	checkExamples(t, "examples/unwanted-de.tsv", spellings)
+}
 
 // Only where a language has no accents of its own can all of them be undone.
 func TestAccentsGainNothingInEnglish(t *testing.T) {
