@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"sluice/internal/filter/sender"
+	"sluice/internal/testkit/smtptest"
 )
 
 // makeReports returns a tenant's reports about n messages each of good mail and of spam.
@@ -45,6 +46,7 @@ func TestDissenters(t *testing.T) {
 }
 
 func TestDissenterAloneHasNoScore(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	p := newNetwork().add(t)
 	teach(p)
 	for i := range 7 {
@@ -62,6 +64,8 @@ func TestDissenterAloneHasNoScore(t *testing.T) {
 
 // Too few wrong reports to fail the model still teach it their sender by heart.
 func TestOneTenantsReportsSpareSenderElsewhere(t *testing.T) {
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	p := newNetwork().add(t)
 	teach(p)
 	for i := range 40 {
@@ -95,6 +99,7 @@ func TestOneTenantsReportsSpareSenderElsewhere(t *testing.T) {
 }
 
 func TestSoleTeacherTeachesOnlyHimself(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	p := newNetwork().add(t)
 	teach(p)
 	send := func(to string) float64 {

@@ -18,6 +18,7 @@ import (
 	"sluice/filter/headers"
 	"sluice/internal/filter/sender"
 	"sluice/internal/testkit/released"
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/policy"
 )
@@ -118,6 +119,7 @@ func TestMarksTeachNothing(t *testing.T) {
 }
 
 func TestMisfiledMailIsLeftOut(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	good := func(add adder) {
 		for i := range 100 {
 			add(Good, goodStored(i))
@@ -173,6 +175,7 @@ func TestLessonReachesAllPods(t *testing.T) {
 }
 
 func TestLessonIsKept(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	bucket := storetest.NewFaulty("one")
 	start := func() *pod {
 		p := newNetwork().add(t, keepIn(bucket, "secret"))
@@ -231,6 +234,7 @@ func TestLessonYieldsToReports(t *testing.T) {
 }
 
 func TestLessonKeepsTheLimits(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	p := newNetwork().add(t)
 	s := p.learn(LessonConfig{Tenant: "z.test"}, func(add adder) {
 		for i := range 2 * mostPending {

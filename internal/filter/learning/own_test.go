@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // makeFiled returns n examples of each label from a tenant's folders.
@@ -18,6 +20,7 @@ func makeFiled(tenant, n int, wrong bool) []*example {
 }
 
 func TestAllThatATenantHasTaughtCountsForIt(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	const school = 2
 	taught := makeFiled(school, 600, false)
 	alone := fitAll(t.Context(), noBackground, slices.Clone(taught), 8)
@@ -41,6 +44,7 @@ func TestAllThatATenantHasTaughtCountsForIt(t *testing.T) {
 }
 
 func TestSharedModelServesBeyondTheBudget(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	p := newNetwork().add(t)
 	p.Set(Settings{On: true, Every: usual.Every, Memory: memoryOfOwnModel})
 	p.learn(LessonConfig{Tenant: "w.test"}, folders(1))

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // makeKind returns n examples from a tenant's folders. Kind 0 is the good mail of makeExample, and 1 its spam.
@@ -24,6 +26,7 @@ func isSpamAt(shared *model, tenant, kind int) bool {
 
 // Tenants of any size agree on one kind of spam, and each calls a further kind spam. The last one teaches nothing.
 func TestNeighbourTeachesOnlyItself(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	for _, tenants := range []int{1, 2, 3, mostPartial, mostPartial + 1, mostApart + 4} {
 		random := rand.New(rand.NewPCG(uint64(tenants), 1))
 		var all []*example

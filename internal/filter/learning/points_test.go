@@ -10,6 +10,7 @@ import (
 	"sluice/filter"
 	"sluice/internal/filter/learning/everyday"
 	"sluice/internal/filter/sender"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 
@@ -65,6 +66,7 @@ func TestBackgroundSparesUnfamiliarMail(t *testing.T) {
 }
 
 func TestBackgroundHasTheSitesIndexes(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine")
 	b, octets := publicKey.hashBackground(), int64(0)
 	for _, x := range slices.Concat(b.whole, b.others) {
 		octets += x.countOctets()
