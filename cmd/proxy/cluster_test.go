@@ -4,7 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -101,11 +103,11 @@ func deliver(t *testing.T, smtp string) {
 }
 
 // startPods starts the program once for each configuration, and waits until all are ready.
-func startPods(t *testing.T, files []string) []*child {
+func startPods(t *testing.T, files []string, environ ...string) []*child {
 	t.Helper()
 	var pods []*child
 	for _, file := range files {
-		pods = append(pods, start(t, nil, "run", "--config", file))
+		pods = append(pods, start(t, func(c *exec.Cmd) { c.Env = append(c.Env, environ...) }, "run", "--config", file))
 	}
 	for _, p := range pods {
 		p.await("ready")
@@ -193,11 +195,12 @@ func TestHandOverFailsInACluster(t *testing.T) {
 	stopPods(pods)
 }
 
+// statusOf returns what "sluice cluster status" prints. Tests poll it, and the command costs far more than its request.
 func statusOf(t *testing.T, admin string) (s daemon.ClusterStatus) {
 	t.Helper()
-	code, out, errs := command(t, "", "cluster", "status", "--json", "--admin", admin)
-	if err := json.Unmarshal([]byte(out), &s); code != 0 || err != nil {
-		t.Fatalf("cluster status: %d %s%s", code, out, errs)
+	code, text := askAdmin(t, admin, "GET", "/-/cluster", "")
+	if err := json.Unmarshal([]byte(text), &s); code != http.StatusOK || err != nil {
+		t.Fatalf("cluster status: %d %s", code, text)
 	}
 	return s
 }

@@ -13,6 +13,7 @@ import (
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/reported"
+	"sluice/internal/testkit/smtptest"
 	"sluice/reports"
 )
 
@@ -98,6 +99,7 @@ func pages(t *testing.T) []string {
 
 // Links between pages lead somewhere.
 func TestDocumentationLinks(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine reads documents")
 	for _, path := range pages(t) {
 		folder := path[:strings.LastIndexByte(path, '/')+1]
 		for _, m := range regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]+))?\)`).FindAllStringSubmatch(page(t, path), -1) {

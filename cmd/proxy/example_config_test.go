@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"sluice/filter/literal"
+	"sluice/internal/testkit/smtptest"
 )
 
 const exampleConfig = "../../deploy/sluice.yaml"
@@ -25,6 +26,7 @@ func TestExampleConfigurationIsGood(t *testing.T) {
 
 // Settings that are comments in the example are valid once they are uncommented.
 func TestExampleCommentsAreGood(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine reads documents")
 	text, err := os.ReadFile(exampleConfig)
 	if err != nil {
 		t.Fatal(err)

@@ -45,7 +45,7 @@ func (g *together) learnFromReports() {
 		}
 	}
 	reloadAll("learned: {online: false}\n") // drops the examples of other rows
-	reloadAll("learned: {every: 100ms}\n")
+	reloadAll("")
 	defer reloadAll("")
 	defer reloadAll("learned: {online: false}\n")
 	describe := func(pod int) (l console.Layer) {
@@ -70,6 +70,9 @@ func (g *together) learnFromReports() {
 		return string(all[len(all)-1].Content)
 	}
 	for i := range 80 {
+		if i == 75 { // no sooner, as all pods fit a model in each round that brings a report
+			reloadAll("learned: {every: 100ms}\n")
+		}
 		as := []string{"spam", "ham"}[i%2]
 		url := fmt.Sprintf("http://%s/-/reports?as=%s&by=%s", g.members[1].admin, as, to)
 		answer, err := http.Post(url, "message/rfc822", strings.NewReader(send(0, as == "spam")))

@@ -7,10 +7,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/alecthomas/kong"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 var (
@@ -64,6 +67,7 @@ func readSources(t *testing.T) map[string]string {
 
 // A block with routes, and a host name or listeners, is meant to be copied as a whole file.
 func TestWholeConfigurationsInPages(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine reads documents")
 	routes, host := regexp.MustCompile(`(?m)^routes:`), regexp.MustCompile(`(?m)^(hostname|listeners):`)
 	var found []string
 	for _, path := range pages(t) {
@@ -83,6 +87,18 @@ func TestWholeConfigurationsInPages(t *testing.T) {
 	}
 }
 
+var printedKeys sync.Map // by command
+
+// printKey returns what "sluice COMMAND key" printed at its first call, as an RSA key takes long to make.
+func printKey(t *testing.T, name string) string {
+	key, ok := printedKeys.Load(name)
+	if !ok {
+		_, key, _ = command(t, "", name, "key")
+		printedKeys.Store(name, key)
+	}
+	return key.(string)
+}
+
 // provideFiles makes the files that a configuration names, as a reader would have, and returns it with their paths.
 func provideFiles(t *testing.T, text string) string {
 	dir := t.TempDir()
@@ -96,9 +112,9 @@ func provideFiles(t *testing.T, text string) string {
 		case "privkey.pem", "key.pem":
 			return key
 		case "vault.key", "tls.key", "dkim.key":
-			_, content, _ = command(t, "", strings.TrimSuffix(name, ".key"), "key")
+			content = printKey(t, strings.TrimSuffix(name, ".key"))
 		case "pmg.private":
-			_, content, _ = command(t, "", "dkim", "key")
+			content = printKey(t, "dkim")
 		case "allow.txt", "block.txt":
 			content = name + ".test\n"
 		}
@@ -109,6 +125,7 @@ func provideFiles(t *testing.T, text string) string {
 }
 
 func TestCommandsInPages(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine reads documents")
 	root, found := newParser().Model.Node, 0
 	for _, path := range pages(t) {
 		blocks, spans := readCode(t, path)
@@ -154,6 +171,7 @@ func takesFlag(c *kong.Node, name string) bool {
 // Keys in running text exist; TestSettingsInPages in config has those in blocks. A name with a dot that begins with a section
 // is a key or a rule. One with an underscore may also be a metric or a field of JSON, so it only has to occur in the program.
 func TestKeysInPages(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine reads documents")
 	references, keys, sections, words := names{}, names{}, names{}, names{}
 	references.addReferences(t)
 	for line := range references {
@@ -204,8 +222,12 @@ func TestKeysInPages(t *testing.T) {
 
 // Messages of the program, the chart and the packages send people to pages that exist.
 func TestPagesInSources(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine reads documents")
 	reference, found := regexp.MustCompile(`(?:\bdocs/|\bSee (?:docs/)?)((?:[a-z-]+/)?[a-z0-9-]+\.md)(?:#([a-z0-9-]+))?`), 0
 	for path, text := range readSources(t) {
+		if !strings.Contains(text, ".md") { // far quicker than the expression
+			continue
+		}
 		for _, m := range reference.FindAllStringSubmatch(text, -1) {
 			found++
 			if to, err := os.ReadFile("../../docs/" + m[1]); err != nil {

@@ -7,11 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // The installed program is sluice, so no document, help text, hint or comment calls a command by the
 // name of this folder.
 func TestProgramHasOneName(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine reads documents")
 	_, help, _ := command(t, "", "--help")
 	if !strings.HasPrefix(help, "Usage: sluice ") {
 		t.Errorf("the help begins with %.30q", help)

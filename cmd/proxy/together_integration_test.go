@@ -39,8 +39,8 @@ func TestPodsTogetherWithPeers(t *testing.T) {
 					runRows(t, nil, peerRows)
 					return
 				}
-				last := len(togetherRows) - 1
-				runRows(t, smtptest.StartRedisWith(t, *setup), slices.Concat(togetherRows[:last], peerRows, togetherRows[last:]))
+				rows := slices.Concat(togetherRows...)
+				runRows(t, smtptest.StartRedisWith(t, *setup), slices.Insert(rows, len(rows)-1, slices.Concat(ownPodRows, peerRows)...))
 			})
 		})
 	}

@@ -26,6 +26,7 @@ type together struct {
 	members []member
 	relays  []string // each pod's relay listener, if the settings begin with "relay:"
 	files   []string
+	environ []string // the pods' further variables
 	pods    []*child
 }
 
@@ -45,12 +46,12 @@ func startTogether(t *testing.T, redis *smtptest.Redis) *together {
 	return startTogetherWith(t, redis, togetherSettings)
 }
 
-func startTogetherWith(t *testing.T, redis *smtptest.Redis, settings string) *together {
-	return startManyTogether(t, 3, redis, settings)
+func startTogetherWith(t *testing.T, redis *smtptest.Redis, settings string, environ ...string) *together {
+	return startManyTogether(t, 3, redis, settings, environ...)
 }
 
-func startManyTogether(t *testing.T, pods int, redis *smtptest.Redis, settings string) *together {
-	g := &together{t: t, whole: t, server: startHeld(t), redis: redis}
+func startManyTogether(t *testing.T, pods int, redis *smtptest.Redis, settings string, environ ...string) *together {
+	g := &together{t: t, whole: t, server: startHeld(t), redis: redis, environ: environ}
 	g.members, g.files = clusterConfigs(t, pods, g.server.Addr(), settings)
 	for _, file := range g.files {
 		b, err := os.ReadFile(file)
@@ -69,7 +70,7 @@ func startManyTogether(t *testing.T, pods int, redis *smtptest.Redis, settings s
 		}
 		writeFile(t, file, text)
 	}
-	g.pods = startPods(t, g.files)
+	g.pods = startPods(t, g.files, environ...)
 	t.Cleanup(func() {
 		if t.Failed() {
 			for i, p := range g.pods {
@@ -111,8 +112,7 @@ func (g *together) stop(pod int, how syscall.Signal) {
 }
 
 func (g *together) start(pod int) {
-	g.pods[pod] = start(g.whole, nil, "run", "--config", g.files[pod])
-	g.pods[pod].await("ready")
+	g.pods[pod] = startPods(g.whole, g.files[pod:pod+1], g.environ...)[0]
 }
 
 func (g *together) name(pod int) string { return statusOf(g.t, g.members[pod].admin).Node }

@@ -9,8 +9,8 @@ import (
 // switchProtection: one pod ends shadow mode for all, and that outlasts them. The row has pods of its own, as the others
 // are not in shadow mode and store nothing.
 func (g *together) switchProtection() {
-	own := &together{t: g.t, whole: g.t, server: g.server}
-	own.members, own.files = clusterConfigs(g.t, 2, g.server.Addr(),
+	own := &together{t: g.t, whole: g.t, server: startHeld(g.t)}
+	own.members, own.files = clusterConfigs(g.t, 2, own.server.Addr(),
 		fmt.Sprintf("%sshadow: true\nblock: [shadow.test]\nstores: [{name: a, url: \"file://%s\"}]\n", storeSecret, g.t.TempDir()))
 	for _, file := range own.files {
 		if g.redis != nil { // another secret keeps them apart from the pods of the other rows

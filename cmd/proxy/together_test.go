@@ -1,10 +1,13 @@
 package main
 
 import (
+	"encoding/binary"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -19,17 +22,16 @@ type togetherRow struct {
 }
 
 // togetherRows are what pods do together, whether they are a mesh or share a Redis. Each feature that
-// involves more than one pod has a row. Rows run one after the other on the same three pods: a row uses
-// addresses of its own, and starts again what it has stopped.
+// involves more than one pod has a row. The rows of a group run one after the other on the same three pods, and
+// with Redis all groups do: a row uses addresses of its own, and starts again what it has stopped.
 // Rows that need another program are in peerRows.
-var togetherRows = []togetherRow{
+var togetherRows = [][]togetherRow{{
 	{"status", (*together).showStatus},
 	{"overview", (*together).countMail},
 	{"search", (*together).findMail},
 	{"erase subjects", (*together).eraseSubjects},
 	{"list in the console", (*together).blockInConsole},
 	{"banned link", (*together).banInConsole},
-	{"protection", (*together).switchProtection},
 	{"list by command", (*together).blockByCommand},
 	{"list and search by From", (*together).blockAuthor},
 	{"release", (*together).releaseMail},
@@ -44,26 +46,41 @@ var togetherRows = []togetherRow{
 	{"known sender", (*together).knowSender},
 	{"forgery and allow by From", (*together).stopForgery},
 	{"warnings", (*together).warnOfSenders},
+	{"lost 250", (*together).retryAfterLostReply},
+}, {
 	{"late tag", (*together).tagLate},
 	{"learning", (*together).learnFromReports},
 	{"learning from folders", (*together).learnFromFolders},
+}, {
+	{"pod that is killed", (*together).killPod},
+}, {
+	{"MTA-STS policy", (*together).shareMTASTS},
+	{"pod that stops", (*together).replacePod},
+	{"hand-over", (*together).upgradePod}, // the last: its pod is no child of the test any more
+}}
+
+// ownPodRows are like togetherRows, but start pods of their own.
+var ownPodRows = []togetherRow{
+	{"protection", (*together).switchProtection},
 	{"new tenant", (*together).provisionTenant},
-	{"lost 250", (*together).retryAfterLostReply},
 	{"outgoing mail again", (*together).retryOutgoing},
 	{"stolen account", (*together).stopStolenAccount},
 	{"answer and bounce", (*together).expectAnswer},
 	{"one digest", (*together).sendOneDigest},
-	{"MTA-STS policy", (*together).shareMTASTS},
-	{"pod that stops", (*together).replacePod},
-	{"pod that is killed", (*together).killPod},
-	{"hand-over", (*together).upgradePod}, // the last: its pod is no child of the test any more
 }
 
-// TestPodsTogether runs togetherRows in a mesh.
+// TestPodsTogether runs togetherRows and ownPodRows in meshes. These mostly wait for pods to come and go, so they run side by side.
 func TestPodsTogether(t *testing.T) {
 	smtptest.Long(t)
 	t.Parallel()
-	runRows(t, nil, togetherRows)
+	var all sync.WaitGroup
+	for _, group := range togetherRows {
+		all.Go(func() { runRows(t, nil, group) })
+	}
+	for _, row := range ownPodRows {
+		all.Go(func() { t.Run(row.name, func(t *testing.T) { row.run(&together{t: t}) }) })
+	}
+	all.Wait()
 }
 
 // runRows runs rows on the same three pods. If redis is nil, they are a mesh.
@@ -221,15 +238,31 @@ func (g *together) retryAfterLostReply() {
 	}
 }
 
-// sendOneDigest takes up to 70 s, as digests are due at whole minutes.
+// formatZone returns the file of a time zone that is some seconds behind UTC (RFC 8536).
+func formatZone(behind int) string {
+	file := append([]byte("TZif"), make([]byte, 32)...)
+	for _, n := range []int{1, len("ODD\x00"), -behind} { // one kind of local time, the size of its name, and its offset
+		file = binary.BigEndian.AppendUint32(file, uint32(n))
+	}
+	return string(file) + "\x00\x00ODD\x00"
+}
+
+// sendOneDigest: three pods hold mail for one mailbox, which gets one digest. Digests are due at whole minutes, so
+// these pods have mailboxes in so many time zones that a minute begins every 2 s.
 func (g *together) sendOneDigest() {
-	const mailbox = "digest@y.test"
+	const mailbox, step = "digest@y.test", 2
+	zones, mailboxes := g.t.TempDir(), "mailboxes: {"
+	for second := 0; second < 60; second += step {
+		writeFile(g.t, filepath.Join(zones, fmt.Sprint("Behind", second)), formatZone(second))
+		mailboxes += fmt.Sprintf("zone%d@y.test: {digest: {zone: Behind%[1]d}}, ", second)
+	}
+	g = startTogetherWith(g.t, g.redis.Another(g.t), strings.Replace(togetherSettings, "mailboxes: {", mailboxes, 1), "ZONEINFO="+zones)
 	for pod := range g.pods {
 		g.wantReply("451 ", pod, fmt.Sprintf("a@digest%d.test", pod), mailbox, fmt.Sprint("offer number ", pod))
 	}
 	g.awaitHeld(0, mailbox, 3)
-	at := time.Now().UTC().Add(10 * time.Second).Truncate(time.Minute).Add(time.Minute)
-	g.api(0, "PATCH /settings/"+mailbox, fmt.Sprintf(`{"digest": {"at": [%q]}}`, at.Format("15:04")), nil)
+	at := time.Now().UTC().Add(2 * step * time.Second).Truncate(step * time.Second)
+	g.api(0, "PATCH /settings/"+mailbox, fmt.Sprintf(`{"digest": {"at": [%q], "zone": "Behind%d"}}`, at.Format("15:04"), at.Second()), nil)
 	g.await("digest", func() bool { return len(g.delivered(mailbox)) > 0 })
 	for pod := range g.pods { // a pod that stops finishes the digests that it has begun
 		g.stop(pod, syscall.SIGTERM)
