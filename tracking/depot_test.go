@@ -169,7 +169,7 @@ func stored(t testing.TB, c Config, depots ...*depot) []string {
 // segmentOf returns a sealed segment with a serial as version 1 made them.
 func segmentOf(all ...*Outcome) segment {
 	var p encoder
-	p.begin(segmentSize, newSerial()+12345)
+	p.begin(startSize, newSerial()+12345)
 	for _, o := range all {
 		p.add(o)
 	}

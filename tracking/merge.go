@@ -66,14 +66,14 @@ func mergeSegments(segments []segment, in series) (merged []segment) {
 	}
 	slices.SortFunc(all, func(a, b entry) int { return a.compare(b.position) })
 	var p encoder
-	p.begin(segmentSize, 0)
+	p.begin(startSize, 0)
 	kept := attempts{}
 	for _, e := range slices.CompactFunc(all, func(a, b entry) bool { return a.position == b.position }) {
 		e.decoder.read(e.octets)
 		o := e.decoder.outcome()
 		if (in == allMail || kept.note(&o, noteAgain)) && !p.add(&o) {
 			merged = append(merged, sealMerged(p.segment))
-			p.begin(segmentSize, 0)
+			p.begin(startSize, 0)
 			p.add(&o) // every outcome fits into an empty segment
 		}
 	}

@@ -67,6 +67,7 @@ func (p *page) add(a *answer) error {
 		return err
 	}
 	d := newDecoder(&s)
+	p.mail = slices.Grow(p.mail, s.count)
 	var last *position
 	for e := range s.entries() {
 		d.read(e) // openSegment has checked it

@@ -212,12 +212,12 @@ func encodeGroup(group []keyedEntry) (all []segment) {
 	first, last := group[0].key, group[len(group)-1].key
 	slices.SortFunc(group, func(a, b keyedEntry) int { return a.compare(b.position) })
 	var p encoder
-	p.begin(segmentSize, 0)
+	p.begin(startSize, 0)
 	for _, e := range slices.CompactFunc(group, func(a, b keyedEntry) bool { return a.position == b.position }) {
 		e.decoder.read(e.octets)
 		if o := e.decoder.outcome(); !p.add(&o) {
 			all = append(all, sealGroup(p.segment, first, last))
-			p.begin(segmentSize, 0)
+			p.begin(startSize, 0)
 			p.add(&o) // every outcome fits into an empty segment
 		}
 	}

@@ -225,7 +225,7 @@ func (f *finder) answer() *answer {
 	a.Forwarded, a.CountedSince, a.SearchedSince = f.forwarded, f.countDepth.end(), f.pageDepth.end()
 	a.Steps, _ = binary.Append(nil, binary.LittleEndian, f.steps) // a step has a fixed size
 	var e encoder
-	e.begin(segmentSize, 0)
+	e.begin(startSize, 0)
 	for i := range f.mail[:min(len(f.mail), f.limit)] {
 		if !e.add(&f.mail[i]) {
 			a.More = true

@@ -13,6 +13,9 @@ import (
 // once, but large enough that stores have few objects.
 const segmentSize = 1 << 20
 
+// startSize is 4 KiB, the first size of a segment that may get only a few outcomes, such as the answer to a search.
+const startSize = 4 << 10
+
 // A segment has encoded outcomes in one slice, without pointers for the garbage collector to
 // follow. Entries fill it from the front. Words that many of them share, such as names of rules,
 // are stored once. They fill it from the back, each followed by its length.
@@ -180,7 +183,7 @@ type encoder struct {
 	clear, hashed []byte // the address being written
 }
 
-// begin starts an empty segment of this size.
+// begin starts an empty segment of this size. It grows as needed, up to segmentSize.
 func (p *encoder) begin(size int, serial int64) {
 	if p.numbers == nil {
 		p.numbers = make(map[string]uint64)
@@ -193,6 +196,17 @@ func (p *encoder) begin(size int, serial int64) {
 // maxWord is the greatest length of a word, as one byte stores the length. Longer ones are cut.
 const maxWord = 255
 
+// makeRoom reports whether n more bytes fit, after growing the segment if it must and can.
+func (p *encoder) makeRoom(n int) bool {
+	for p.used+n > p.words && len(p.octets) < segmentSize {
+		larger, words := make([]byte, min(4*len(p.octets), segmentSize)), p.octets[p.words:]
+		copy(larger, p.octets[:p.used])
+		p.octets, p.words = larger, len(larger)-len(words)
+		copy(larger[p.words:], words)
+	}
+	return p.used+n <= p.words
+}
+
 // word returns the number of a word, and adds the word if it is new. If there is no room for it,
 // word sets full and returns 0.
 func (p *encoder) word(text string) uint64 {
@@ -203,11 +217,11 @@ func (p *encoder) word(text string) uint64 {
 	if n, known := p.numbers[text]; known {
 		return n
 	}
-	begin := p.words - len(text) - 1
-	if begin < p.used {
+	if !p.makeRoom(len(text) + 1) {
 		p.full = true
 		return 0
 	}
+	begin := p.words - len(text) - 1
 	copy(p.octets[begin:], text)
 	p.octets[p.words-1] = byte(len(text))
 	p.words = begin
@@ -226,7 +240,7 @@ func (p *encoder) add(o *Outcome) bool {
 	p.write(o)
 	var length [binary.MaxVarintLen64]byte
 	n := binary.PutUvarint(length[:], uint64(len(p.entry)))
-	if p.full || p.used+n+len(p.entry) > p.words {
+	if p.full || !p.makeRoom(n+len(p.entry)) {
 		return false
 	}
 	p.used += copy(p.octets[p.used:], length[:n])
