@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // addTenants adds n outcomes of 101 tenants in turn. Every 50th also has a recipient of the tenant "guest".
@@ -67,6 +69,8 @@ func TestTenantReadsItsGroup(t *testing.T) {
 }
 
 func TestRegroupingIsKilledAtEachStep(t *testing.T) {
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "TestTenantReadsItsGroup regroups with the detector")
 	const n = 2500
 	for steps, done := 0, false; !done; steps++ {
 		d := newDepot("eu")
