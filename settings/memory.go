@@ -3,8 +3,10 @@ package settings
 import (
 	"bytes"
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/zeebo/xxh3"
 )
@@ -18,12 +20,12 @@ type memory [shardCount]shard
 
 // A shard has the records of some owners.
 type shard struct {
-	sizes sizeIndex
+	sizes  sizeIndex
+	digest atomic.Uint64 // sum of the hashes of all owners' records
 
 	mu     sync.RWMutex // guards the rest
 	owners map[string]packed
 	starts map[string]*[256]uint32 // for owners with many records: where those of each kind begin
-	digest uint64                  // sum of the hashes of all owners' records
 	latest int64                   // no record's time is later
 	newest string                  // the owner who got a record of that time
 	second int64                   // no record of another owner is later
@@ -96,7 +98,7 @@ func (m *memory) merge(owner string, p packed, horizon int64) (news bool) {
 			s.second = max(s.second, at)
 		}
 	}
-	s.digest += hash(owner, merged) - hash(owner, old)
+	s.digest.Add(hash(owner, merged) - hash(owner, old))
 	s.noteStarts(owner, merged)
 	m.addSize(holderOf(owner), len(merged)-len(old))
 	if len(merged) == 0 {
@@ -130,9 +132,7 @@ func (m *memory) forget(horizon int64) {
 // digests returns the digest of each shard.
 func (m *memory) digests() (all [shardCount]uint64) {
 	for i := range m {
-		m[i].mu.RLock()
-		all[i] = m[i].digest
-		m[i].mu.RUnlock()
+		all[i] = m[i].digest.Load()
 	}
 	return all
 }
@@ -175,11 +175,7 @@ func (m *memory) recordsIn(g group) map[string]packed {
 func (m *memory) shard(i int) map[string]packed {
 	m[i].mu.RLock()
 	defer m[i].mu.RUnlock()
-	all := make(map[string]packed, len(m[i].owners))
-	for owner, p := range m[i].owners {
-		all[owner] = p
-	}
-	return all
+	return maps.Clone(m[i].owners)
 }
 
 // encode returns a shard in the format that pods send and stores keep.

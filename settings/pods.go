@@ -120,9 +120,9 @@ func (b *Book) answerPods() {
 		return []byte{}
 	})
 	b.config.Pods.Handle(digestsCall, func(context.Context, []byte) []byte {
-		answer := []byte{1}
-		if b.Incomplete() {
-			answer[0] = 0
+		answer := make([]byte, 1, 1+8*shardCount)
+		if !b.Incomplete() {
+			answer[0] = 1
 		}
 		for _, digest := range b.memory.digests() {
 			answer = binary.BigEndian.AppendUint64(answer, digest)
