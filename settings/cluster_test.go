@@ -53,7 +53,7 @@ func TestPods(t *testing.T) {
 	smtptest.Long(t)
 	log := slog.New(slog.DiscardHandler)
 	var books []*Book
-	known := []string{"127.0.0.1:9"} // discard: nobody listens
+	known := []string{smtptest.FreeAddr(t)} // nobody listens
 	for range 3 {
 		peer := cluster.New(cluster.Config{Name: "pod", Secrets: [][]byte{[]byte("a secret that only these tests have")}, Address: "127.0.0.1:0", Peers: known, Log: log})
 		ctx, cancel := context.WithCancel(context.Background())
