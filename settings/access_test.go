@@ -3,9 +3,12 @@ package settings
 import (
 	"strconv"
 	"testing"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 func TestRecordsOfAccessAreBoundedAndTakeNoRoom(t *testing.T) {
+	smtptest.Unraced(t, "there is one goroutine")
 	const mailbox = "ann@school.test"
 	b := Open(Config{})
 	put := func(who string, changes ...Change) {

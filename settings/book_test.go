@@ -351,7 +351,7 @@ func TestLyingStore(t *testing.T) {
 
 // TestStoreStaysSmall has many changes in many days.
 func TestStoreStaysSmall(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Bubble(t, func(t *testing.T) {
 		s := newFaulty("one")
 		w := newWorld(t, s)
@@ -509,7 +509,7 @@ func TestPut(t *testing.T) {
 // TestReadsOnce has a store with a week of changes. A pod reads each of them once, not every time
 // that it lists them.
 func TestReadsOnce(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Bubble(t, func(t *testing.T) {
 		s, reads := newFaulty("one"), 0
 		pods := newWorld(t, s).grow(2)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
 
@@ -29,6 +30,7 @@ func some(chance *rand.Rand) packed {
 
 // TestMergeLaws merges in another order, in other groups, and twice.
 func TestMergeLaws(t *testing.T) {
+	smtptest.Unraced(t, "there is one goroutine")
 	chance := rand.New(rand.NewPCG(1, 2))
 	for range 4000 {
 		a, b, c := some(chance), some(chance), some(chance)
