@@ -78,7 +78,12 @@ func parseName(path string) (n name, ok bool) {
 }
 
 func isHex(s string, size int) bool {
-	return len(s) == size && !strings.ContainsFunc(s, func(r rune) bool { return (r < '0' || r > '9') && (r < 'a' || r > 'f') })
+	for _, c := range []byte(s) {
+		if (c < '0' || c > '9') && (c < 'a' || c > 'f') {
+			return false
+		}
+	}
+	return len(s) == size
 }
 
 // id returns Entry.ID. It is the name with other separators, so an operator can find the object.

@@ -131,6 +131,7 @@ func (l *lister) listPage(ctx context.Context, prefix, after string, limit int) 
 	pages, err := l.askStores(ctx, prefix, after, limit)
 	// Beyond the end of a full page, it is not known what that store has.
 	for _, page := range pages {
+		objects = slices.Grow(objects, len(page))
 		if len(page) >= limit && (horizon == "" || page[len(page)-1] < horizon) {
 			horizon = page[len(page)-1]
 		}
