@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 )
 
@@ -226,6 +227,7 @@ func TestErase(t *testing.T) {
 
 // TestExpiryIsDoneOnceByAnyNumberOfPods has the pods.
 func TestDailyCareCostsWhatIsNewOrExpires(t *testing.T) {
+	smtptest.Slow(t)
 	measure := func(perDay, days int) (cost int) {
 		inWorld(t, func(t *testing.T, w *world) {
 			w.wantError(w.Reload(Settings{Keys: []string{w.key}, Held: time.Duration(days) * oneDay}), nil)

@@ -12,11 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/store"
 )
 
 func TestThreePodsDeliverEachEntryOnce(t *testing.T) {
+	smtptest.Slow(t)
 	inWorld(t, func(t *testing.T, w *world) {
 		entries := make([]Entry, 600)
 		for i := range entries {

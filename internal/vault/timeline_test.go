@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 )
 
@@ -49,6 +50,7 @@ func (w *world) ids(v *Vault, q Query) (ids []string) {
 }
 
 func TestPageCostsNoMoreAsTheDayFills(t *testing.T) {
+	smtptest.Slow(t)
 	inWorld(t, func(t *testing.T, w *world) {
 		w.put(Held, bob, "a small tenant's")
 		costs := map[string][]int{}
@@ -158,6 +160,7 @@ func TestCareTendsTheTimeline(t *testing.T) {
 
 // The stores are so slow that care takes hours.
 func TestExpiryIsDoneOnceByAnyNumberOfPods(t *testing.T) {
+	smtptest.Slow(t)
 	for _, pods := range []int{1, 10} {
 		inWorld(t, func(t *testing.T, w *world) {
 			perDay := 2000 * pods
