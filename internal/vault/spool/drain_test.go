@@ -22,13 +22,19 @@ import (
 var waiting = flag.Int("waiting", 2000, "messages in TestServerDownForADay; with more than the default it also measures memory")
 
 func TestServerDownForADay(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
+	testServerDown(t, day, *waiting)
+}
+
+func TestServerDownForAnHour(t *testing.T) { testServerDown(t, time.Hour, 400) }
+
+func testServerDown(t *testing.T, outage time.Duration, messages int) {
 	inWorld(t, func(w *world) {
-		measures := *waiting > 2000 // the heap is that of all tests
-		w.fill(*waiting/100, 100)
+		measures := messages > 2000 // the heap is that of all tests
+		w.fill(messages/100, 100)
 		before := smtptest.Heap()
 		p := w.start()
-		if got := w.wait(day); len(got) > 0 || p.Status().Waiting != *waiting || !p.Status().Down[0].Spooling {
+		if got := w.wait(outage); len(got) > 0 || p.Status().Waiting != messages || !p.Status().Down[0].Spooling {
 			w.Fatalf("%d delivered; %+v", len(got), p.Status())
 		}
 		if cards := w.stores[0].Requests("get") + w.stores[1].Requests("get") + w.stores[2].Requests("get"); cards > 300 {
@@ -40,20 +46,20 @@ func TestServerDownForADay(t *testing.T) {
 			w.Error("nothing is delivered 10 s after the server's return")
 		}
 		if measures { // the stores grow by their marks, so the pod's memory is what its end frees
-			w.wait(time.Duration(*waiting) * 100 * time.Millisecond / atOnce / 2)
+			w.wait(time.Duration(messages) * 100 * time.Millisecond / atOnce / 2)
 			whileDraining := smtptest.Heap()
 			p.stop()
 			p.dead.Store(true)
 			p.Spool = nil
 			whileDraining -= smtptest.Heap()
-			w.Logf("%d waiting: the pod has %d KiB while the server is down, and %d KiB halfway through", *waiting, whileDown>>10, whileDraining>>10)
+			w.Logf("%d waiting: the pod has %d KiB while the server is down, and %d KiB halfway through", messages, whileDown>>10, whileDraining>>10)
 			if max(whileDown, whileDraining) > 8<<20 {
 				w.Error("that is too much")
 			}
 			p = w.start()
 		}
 		got := w.wait(time.Hour)
-		w.wantOnce(got, *waiting)
+		w.wantOnce(got, messages)
 		last := map[string]string{}
 		for _, d := range got {
 			if d.subject < last[d.to] {
@@ -325,7 +331,7 @@ func TestMailFollowsItsTenantAndNotItsAddress(t *testing.T) {
 		w.put("leaver's", func(c *vault.Card) { c.Stamp = &tenure.Stamp{} }, "ann")
 		w.put("hers", func(c *vault.Card) { c.Stamp = &tenure.Stamp{Mailbox: 1} }, "ann")
 		w.put("renamed", func(c *vault.Card) { c.Tenant, c.Stamp = "college", &tenure.Stamp{Mailbox: 1} }, "bea")
-		w.ledger = secondHolder{}
+		w.ledger, w.tick = secondHolder{}, 20*time.Second
 		w.up.Store(true)
 		p := w.start()
 		got := w.wait(3 * time.Minute)

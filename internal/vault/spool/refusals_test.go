@@ -53,6 +53,7 @@ func TestDoubtedRefusalIsFinalInTheEnd(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.fill(maxRefusals+1, 1)
 		w.refuseAll(wire.Reply{Code: 550, Enhanced: "5.7.1", Text: "No"})
+		w.tick = 20 * time.Second
 		w.start()
 		if w.wait(2 * day); len(w.list(vault.Waiting)) != 1 {
 			w.Fatalf("%d wait", len(w.list(vault.Waiting)))

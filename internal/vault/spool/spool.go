@@ -51,6 +51,7 @@ type Config struct {
 // A Spool is one pod's part in waiting mail. Wrap takes it, and Run delivers it.
 type Spool struct {
 	Config
+	tick       time.Duration // how often the pod sees whether anything is due
 	recipients Recipients
 	outages    outages
 	pauses     pauses
@@ -73,7 +74,7 @@ func New(c Config) *Spool {
 	if c.Withholds == nil {
 		c.Withholds = func(time.Time) bool { return false }
 	}
-	s := &Spool{Config: c, recipients: Recipients{c.Pods, c.Listed}, notices: make(chan notice, maxNotices)}
+	s := &Spool{Config: c, tick: time.Second, recipients: Recipients{c.Pods, c.Listed}, notices: make(chan notice, maxNotices)}
 	s.outages.pods, s.outages.reach, s.outages.targets = c.Pods, c.Reach, map[target]*condition{}
 	s.pauses.entries = map[string]pause{}
 	s.shelf.Store(new(survey))
@@ -81,8 +82,6 @@ func New(c Config) *Spool {
 }
 
 const (
-	// tick is how often a pod sees whether anything is due: each second.
-	tick = time.Second
 	// shortestRest is the rest between passes for each 1,000 entries, while mail comes or may go: 5 s. Else it is idleRest.
 	shortestRest = 5 * time.Second
 	idleRest     = time.Minute
@@ -98,7 +97,7 @@ func (s *Spool) Run(ctx context.Context) {
 	running.Go(func() { s.drain(ctx, work) })
 	running.Go(func() { s.repeatNotices(ctx) })
 	var before shard.Pods
-	for pace.Sleep(ctx, tick) {
+	for pace.Sleep(ctx, s.tick) {
 		s.outages.tryDue(ctx, &running, s.Setup().Policy)
 		if now := shard.Ready(s.Pods.Members()); !slices.Equal(now, before) {
 			before = now
@@ -119,7 +118,7 @@ func (s *Spool) mayDrain() bool { return s.Ready() && !s.Setup().Policy.Incomple
 func (s *Spool) drain(ctx, work context.Context) {
 	var ended time.Time // of the last pass
 	var epoch uint64    // at its beginning
-	for ok := true; ok; ok = pace.Sleep(ctx, tick) {
+	for ok := true; ok; ok = pace.Sleep(ctx, s.tick) {
 		if s.mayDrain() && (ended.IsZero() || s.isDue(time.Since(ended), epoch)) {
 			epoch = s.epoch()
 			s.newPass(epoch).run(ctx, work)

@@ -44,6 +44,7 @@ type world struct {
 	up     atomic.Bool
 	jump   atomic.Int64  // of the machine's clock, which the vaults do not believe
 	ledger tenure.Ledger // of pods that start later
+	tick   time.Duration // likewise; a long one makes days pass cheaply
 
 	mu      sync.Mutex // guards the rest
 	answer  func(p *pod, m *stream.Sending, content string) wire.Reply
@@ -152,6 +153,7 @@ func (w *world) start() *pod {
 			return &wire.ReplyError{Reply: wire.ReplyUnreachable}
 		},
 	})
+	p.tick = cmp.Or(w.tick, p.tick)
 	ctx, cancel := context.WithCancel(w.Context())
 	var running sync.WaitGroup
 	running.Go(func() { p.Spool.Run(ctx) })
