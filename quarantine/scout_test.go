@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"sluice/internal/cluster/shard"
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
@@ -141,6 +142,7 @@ func (w *vaultFleet) wantAnnounced(what string, waiting int) {
 
 // The sum is over all pods and all rounds for a digest's time, of requests and of the names that these return.
 func TestRoundsCostWhatIsNew(t *testing.T) {
+	smtptest.Slow(t)
 	measure := func(pods, old, fresh int) (cost int) {
 		inVaultFleet(t, func(t *testing.T, w *vaultFleet) {
 			sum := func() int { return w.store.Listed() + w.store.Requests("list") + w.store.Requests("get") }
@@ -173,6 +175,7 @@ func TestRoundsCostWhatIsNew(t *testing.T) {
 }
 
 func TestEachEntryIsAnnouncedOnce(t *testing.T) {
+	smtptest.Slow(t)
 	some := mailboxes(30)
 	// Each case begins on day 2 at 07:00, and what it holds must have been announced on day 3 at 12:00.
 	type pod struct {
