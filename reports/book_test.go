@@ -54,7 +54,7 @@ func (d *Desk) owner(domain string) fingerprint.Owner {
 
 // learnGood makes a pod know so much good mail that votes of others than operators count.
 func (d *Desk) learnGood() {
-	s := d.message(1 << 40)
+	s := d.sketch([]string{"hello"}) // only the number of messages counts
 	for !d.config.Catalogue.Good.Enough() {
 		d.config.Catalogue.Good.Add(s, "good.test")
 	}
@@ -235,6 +235,7 @@ func TestUnheard(t *testing.T) {
 // TestHostileReporters: one user in five reports every message. Of 1,000 good messages, only the
 // reporters' tenant refuses any, and nobody refuses one that its sender has signed.
 func TestHostileReporters(t *testing.T) {
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "there is one goroutine")
 	const trials, tenants, users = 1000, 10, 10
 	random := rand.New(rand.NewPCG(1, 2))

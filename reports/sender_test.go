@@ -21,6 +21,7 @@ import (
 	"sluice/internal/filter/origin"
 	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
+	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
 )
@@ -377,6 +378,8 @@ func TestReportsOfTheFifthRelease(t *testing.T) {
 
 // After a report exactly the mail is rejected that was before, and none has fewer points.
 func TestReportSoftensNothing(t *testing.T) {
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "the other tests of senders run the same code")
 	const stock = "Dear friend, I am a barrister, and my late client has left an inheritance without a next of kin. This transaction is risk free " +
 		"and strictly confidential. Send me your full name and your bank account for the transfer of the fund. God bless you.\r\n"
 	costly := false
