@@ -13,6 +13,7 @@ import (
 
 	"sluice/console/internal/mail"
 	"sluice/internal/filter/catalog"
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 	"sluice/policy"
@@ -65,6 +66,7 @@ var (
 
 // The commands print the API's reason; cmd/proxy tests that.
 func TestAllPlacesGiveOneAccount(t *testing.T) {
+	smtptest.Unraced(t, "TestEveryRoleAndRoute and the tests of the vault ask for the same pages")
 	rules := catalog.ListByGravity(catalog.Phishing)
 	if len(rules) < 10 {
 		t.Fatal(rules)

@@ -15,6 +15,7 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/oidc"
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
@@ -99,6 +100,7 @@ func (v *visitor) wantStaff(want bool) {
 }
 
 func TestEachRouteWithoutACode(t *testing.T) {
+	smtptest.Unraced(t, "TestEveryRoleAndRoute asks for the same pages")
 	for _, address := range []string{schoolHelp, schoolAdmin, schoolOps} {
 		w, factors := newFactorWorld(t)
 		w.keepSubjects()

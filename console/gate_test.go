@@ -20,6 +20,7 @@ import (
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
@@ -264,6 +265,7 @@ func (w *world) begin() {
 }
 
 func TestEveryChangeByEveryRoleAndWay(t *testing.T) {
+	smtptest.Unraced(t, "TestEveryChangeByEveryWayIsOneLine makes the same changes")
 	provisioned := []string{settings.Tenant, settings.Domain, settings.Key, settings.Spool, settings.Token, settings.Client, settings.DKIM} // they have tests of their own
 	for _, kind := range settings.Kinds() {
 		if !web.IsGuarded(kind) || !web.IsAccess(kind) && !settings.IsSecret(kind) && !slices.Contains(provisioned, kind) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {

@@ -168,7 +168,7 @@ func TestImportOfSenders(t *testing.T) {
 }
 
 func TestImportHasALimit(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "the other tests of imports run the same code")
 	_, it := newListedWorld(t)
 	var file strings.Builder

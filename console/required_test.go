@@ -9,6 +9,7 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/oidc"
+	"sluice/internal/testkit/smtptest"
 )
 
 func (w *signOnWorld) require(tenant string, r oidc.Required) {
@@ -55,6 +56,8 @@ func (v *visitor) tryAllRoutes() (all []string) {
 }
 
 func TestEachRouteByEachWayIn(t *testing.T) {
+	smtptest.Slow(t)
+	smtptest.Unraced(t, "TestEveryRoleAndRoute asks for the same pages")
 	for tenant, address := range map[string]string{"": "boss@top.test", "school": "it@school.test"} {
 		w := newSignOnWorld(t)
 		w.keepSubjects() // it erases none: the digest below is found by one
