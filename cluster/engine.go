@@ -59,6 +59,9 @@ type engine struct {
 //
 // No field or method of Peer and Config, or of the types that these lead to, names a type of go-redis. Otherwise
 // every package that uses them would compile some 2,300 methods for that library's generic code, which takes seconds.
+// So would a package that inlines a caller of this function; with a real call in them, these are too large for that.
+//
+//go:noinline
 func engineOf(p *Peer) *engine {
 	e, _ := p.engine.(*engine)
 	return e
