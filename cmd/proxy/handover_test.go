@@ -43,7 +43,7 @@ func start(t *testing.T, prepare func(*exec.Cmd), args ...string) *child {
 		t.Fatal(err)
 	}
 	p := &child{t: t, cmd: exec.Command(self, args...), lines: make(chan map[string]any, 1000), other: make(chan string, 1000)}
-	p.cmd.Env = append(os.Environ(), asProgram+"=1")
+	p.cmd.Env = append(os.Environ(), asProgram+"=1", "GOGC=") // the Makefile's GOGC would turn off the pacer
 	if prepare != nil {
 		prepare(p.cmd)
 	}

@@ -27,7 +27,6 @@ func (blindEngine) Scan(ctx context.Context, content *antivirus.Content) antivir
 // TestHostileOneEngineKnows: mail is refused if one of two engines finds
 // something, whichever it is.
 func TestHostileOneEngineKnows(t *testing.T) {
-	smtptest.Unraced(t, "one message after the other, as in TestHostileLive")
 	smtptest.CheckLeaks(t)
 	for _, engines := range [][]antivirus.Engine{{eicarEngine{}, blindEngine{}}, {blindEngine{}, eicarEngine{}}} {
 		m, err := antivirus.New(antivirus.Settings{Engines: []antivirus.EngineSettings{

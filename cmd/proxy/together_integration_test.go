@@ -24,7 +24,7 @@ var peerRows = []togetherRow{
 // togetherWays are the ways in which pods share data, each with its Redis. Nil: they are a mesh.
 var togetherWays = map[string]*smtptest.RedisSetup{"mesh": nil, "redis": {}, "sentinel": {Sentinel: true}, "cluster": {Shards: 3}}
 
-// TestPodsTogetherWithPeers runs all rows in all ways, except what TestPodsTogether has.
+// TestPodsTogetherWithPeers runs all rows in all ways. Unlike in TestPodsTogether, the pods that stop have what all earlier rows left.
 func TestPodsTogetherWithPeers(t *testing.T) {
 	smtptest.Long(t)
 	t.Parallel()
@@ -35,11 +35,11 @@ func TestPodsTogetherWithPeers(t *testing.T) {
 				if way == "sentinel" || way == "cluster" {
 					smtptest.Unraced(t, "only package cluster differs from one server, and it has its own tests")
 				}
+				rows := slices.Concat(togetherRows...)
 				if setup == nil {
-					runRows(t, nil, peerRows)
+					runRows(t, nil, slices.Insert(rows, len(rows)-1, peerRows...))
 					return
 				}
-				rows := slices.Concat(togetherRows...)
 				runRows(t, smtptest.StartRedisWith(t, *setup), slices.Insert(rows, len(rows)-1, slices.Concat(ownPodRows, peerRows)...))
 			})
 		})

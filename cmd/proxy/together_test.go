@@ -23,7 +23,7 @@ type togetherRow struct {
 
 // togetherRows are what pods do together, whether they are a mesh or share a Redis. Each feature that
 // involves more than one pod has a row. The rows of a group run one after the other on the same three pods, and
-// with Redis all groups do: a row uses addresses of its own, and starts again what it has stopped.
+// with peers all groups do: a row uses addresses of its own, and starts again what it has stopped.
 // Rows that need another program are in peerRows.
 var togetherRows = [][]togetherRow{{
 	{"status", (*together).showStatus},
