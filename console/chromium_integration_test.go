@@ -92,6 +92,23 @@ func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string,
 	run(order(network.SetCacheDisabled, network.SetCacheDisabledParams{CacheDisabled: true}),
 		order(page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: watch}))
 	who, most := "", 0
+	open := func(s screen, name string) {
+		w.reset()
+		if s.role == "" { // or a device that is known already presses the button itself
+			run(order(network.ClearBrowserCookies, cdp.Empty{}))
+		}
+		run(chromedp.Navigate(url + w.pathOf(s.path)))
+		got := see[int](t, ctx, octets)
+		if most = max(most, got); got > 60_000 {
+			t.Errorf("%s: %d octets at the first visit", name, got)
+		}
+		if s.press != "" {
+			see[int](t, ctx, fields)
+			if _, err := chromedp.RunResponse(ctx, chromedp.Click(s.press)); err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+		}
+	}
 	for _, s := range screens {
 		if now := s.role + s.of; now != who || s.role == "" {
 			run(order(network.ClearBrowserCookies, cdp.Empty{}))
@@ -103,29 +120,20 @@ func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string,
 				run(chromedp.Navigate(link))
 			}
 		}
-		for _, scheme := range []string{"light", "dark"} {
-			for _, width := range []int64{320, 1280} {
+		for _, width := range []int64{320, 1280} {
+			isOpen := false
+			for _, scheme := range []string{"light", "dark"} {
 				if !wants(scheme, width) {
 					continue
 				}
 				name := fmt.Sprintf("%s-%s-%d", s.name, scheme, width)
-				w.reset()
-				if s.role == "" { // or a device that is known already presses the button itself
-					run(order(network.ClearBrowserCookies, cdp.Empty{}))
-				}
 				run(order(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: width, Height: 800, DeviceScaleFactor: 1, Mobile: width < 500}),
 					order(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{
-						{Name: "prefers-color-scheme", Value: scheme}, {Name: "prefers-reduced-motion", Value: "reduce"}}}),
-					chromedp.Navigate(url+w.pathOf(s.path)))
-				got := see[int](t, ctx, octets)
-				if most = max(most, got); got > 60_000 {
-					t.Errorf("%s: %d octets at the first visit", name, got)
-				}
-				if s.press != "" {
-					see[int](t, ctx, fields)
-					if _, err := chromedp.RunResponse(ctx, chromedp.Click(s.press)); err != nil {
-						t.Fatalf("%s: %v", name, err)
-					}
+						{Name: "prefers-color-scheme", Value: scheme}, {Name: "prefers-reduced-motion", Value: "reduce"}}}))
+				// Only the style sheet knows the scheme, so one page serves for both, unless a check may have changed it.
+				if !isOpen || len(checks) > 0 {
+					open(s, name)
+					isOpen = true
 				}
 				if wide := see[int64](t, ctx, "document.documentElement.scrollWidth"); wide > width {
 					t.Errorf("%s: it is %d pixels wide", name, wide)
@@ -167,7 +175,9 @@ func see[T any](t *testing.T, ctx context.Context, script string) T {
 // violations returns the accessibility problems that axe finds in the page.
 func violations(t *testing.T, ctx context.Context, axe string) []string {
 	t.Helper()
-	see[int](t, ctx, axe+"; 0")
+	if !see[bool](t, ctx, `"axe" in window`) {
+		see[int](t, ctx, axe+"; 0")
+	}
 	return see[[]string](t, ctx, `axe.run({resultTypes: ["violations"]}).then(r => r.violations.map(v =>
 		v.id + ": " + v.help + ": " + v.nodes.map(n => n.html + " " + n.failureSummary).join("; ")))`)
 }

@@ -75,6 +75,7 @@ func (v *visitor) wantAnswer(status int, words, method, path, body string) {
 }
 
 func TestMailboxesByAPI(t *testing.T) {
+	smtptest.Unraced(t, "it sends one request at a time, to pages that other tests open with the detector")
 	w, it := newListedWorld(t)
 	var all []string
 	for i := range 52 {

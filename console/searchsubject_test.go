@@ -9,6 +9,7 @@ import (
 
 	"sluice/console/internal/mail"
 	"sluice/internal/parse/mailquery"
+	"sluice/internal/testkit/smtptest"
 	"sluice/stream/wire"
 )
 
@@ -18,6 +19,7 @@ func addWithSubject(w *world, letter, subject string) {
 }
 
 func TestPastedSubjectIsFound(t *testing.T) {
+	smtptest.Unraced(t, "it sends one request at a time, to pages that other tests open with the detector")
 	for _, subject := range []string{
 		"Invoice 2026-03-01", "Your parcel was delivered yesterday", "Yesterday", "New sign-in for eva@school.test", "Release 10.2.0.1 is out",
 		"1234567890123", "bob@other.test", "About 4F4HGT0NQ0Y6A.1", "Alert: score>50", "İADE FATURASI", "Gru\u0308ße\u00a0aus\u200b Köln", `¿Is "this" it?`,

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"sluice/internal/filter/reported"
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
@@ -107,6 +108,7 @@ func (w *stocked) addChanges() {
 }
 
 func TestSearchOfChanges(t *testing.T) {
+	smtptest.Unraced(t, "it sends one request at a time, to pages that other tests open with the detector")
 	w := newStocked(t)
 	w.fill()
 	w.reset()
