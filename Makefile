@@ -28,11 +28,11 @@ packages: ## a whole release in dist; ARCH=amd64 or arm64: only for that one; TA
 	CGO_ENABLED=0 go run -C deploy -trimpath . -tag '$(TAG)' $(ARCH)
 
 # The demo and the checks have the settings of "make build", less the debug information that none of them links.
-# The compiler is faster if it collects garbage less often.
+# Kubernetes' libraries only test the chart. The compiler is faster if it collects garbage less often.
 CHECKS := demo quick test slow race race-compile peers integration vet lint api fuzz
 USER_GOFLAGS := $(shell GOTOOLCHAIN=local go env GOFLAGS 2>/dev/null)
-GCFLAGS := -gcflags=all=-dwarf=false
-$(CHECKS): export CGO_ENABLED := 0
+GCFLAGS := -gcflags=all=-dwarf=false '-gcflags=k8s.io/...=-l -dwarf=false'
+$(CHECKS): export CGO_ENABLED ?= 0
 $(CHECKS): export GOFLAGS = $(USER_GOFLAGS) -trimpath $(GCFLAGS) '-toolexec=env GOGC=500 GOMEMLIMIT=1200MiB'
 
 # Most of the time of these three is the compiler's, which needs a third less without inlining.
@@ -74,7 +74,7 @@ lint: vet api ## formatting, vet, staticcheck, the workflows, the Python example
 	go vet -C deploy ./...
 	go vet -C .ci/api .
 	go vet .ci/report.go
-	go tool staticcheck -tags integration ./...
+	GOGC=400 GOMEMLIMIT=3GiB go tool staticcheck -tags integration ./...
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yml
 	pyflakes3 examples/bulk
 	mypy --strict --cache-dir=/dev/null examples/bulk

@@ -440,7 +440,7 @@ func BenchmarkListed(b *testing.B) {
 }
 
 func TestListedDoesNotAllocate(t *testing.T) {
-	smtptest.Slow(t) // it needs inlining
+	smtptest.NeedInlining(t)
 	l := listOf(t, universe()...)
 	levels, peer := []lists{{allow: l, block: l}, {block: l}}, netip.MustParseAddr("192.0.2.7")
 	m := Mailbox{"A", "x.Y.test"}

@@ -28,7 +28,7 @@ func TestRecordAuth(t *testing.T) {
 }
 
 func TestRecordAuthDoesNotAllocate(t *testing.T) {
-	smtptest.Slow(t) // it needs inlining
+	smtptest.NeedInlining(t)
 	runAuthCases(t, func(tx *transaction, r *Record, want RecordAuth) {
 		// Other signers need dnsname.Domain, which allocates if two names happen to share a slot of its cache.
 		if n := testing.AllocsPerRun(10_000, func() { tx.recordAuth(r) }); n > 0 && (want.DKIMDomain == "" || want.DKIMDomain == "x.test") {

@@ -127,7 +127,7 @@ func FuzzText(f *testing.F) {
 var letter = strings.Repeat("The quick brown fox jumps over the lazy dog, and back (twice). It was 3.5 m high;\r\nnobody saw it, e.g. in the dark.  The end comes.\r\n", 80)
 
 func TestTextAllocatesNothing(t *testing.T) {
-	smtptest.Slow(t) // it needs inlining
+	smtptest.NeedInlining(t)
 	s := Module{}.Open(nil, nil, nil).(*scanner)
 	defer s.Close()
 	part := openText(s, false)

@@ -24,7 +24,7 @@ func BenchmarkDetect(b *testing.B) {
 }
 
 func TestDetectPlainAllocatesNothing(t *testing.T) {
-	smtptest.Slow(t) // it needs inlining
+	smtptest.NeedInlining(t)
 	for _, head := range [][]byte{plainText[:HeadSize], plainHTML[:HeadSize]} {
 		if n := testing.AllocsPerRun(100, func() { Detect(head) }); n != 0 {
 			t.Errorf("%v allocations", n)

@@ -15,14 +15,21 @@ func Long(t testing.TB) {
 	}
 }
 
-// Slow is Long for a test that runs many seeds or cases, compiles a program, or needs inlining: "make test"
-// leaves it to "make slow". The test itself must call it, since .ci/test looks for it there.
+// Slow is Long for a test that runs many seeds or cases, or compiles a program: "make test" leaves it to "make slow".
+// The test itself must call it, since .ci/test looks for it there.
 func Slow(t *testing.T) {
 	t.Helper()
 	Long(t)
 	if slices.Contains(strings.Split(os.Getenv("SLUICE_SLOW_TESTS"), "|"), t.Name()) {
 		t.Skip(`slow: "make slow" runs it`)
 	}
+}
+
+// NeedInlining is Slow for a count of allocations that holds only with inlining, which "make test" and "make race" turn off.
+func NeedInlining(t *testing.T) {
+	t.Helper()
+	Slow(t)
+	Unraced(t, "it needs inlining")
 }
 
 // Unraced leaves a test out under the race detector, where it takes long or cannot work, and would
