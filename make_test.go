@@ -55,7 +55,7 @@ func TestMakeDemoShowsProgress(t *testing.T) {
 	c := newCheckout(t)
 	var imports strings.Builder
 	for n := range 9 {
-		c.write(fmt.Sprintf("p%d/p.go", n), "package p // in no build cache: "+rand.Text())
+		c.write(fmt.Sprintf("p%d/p.go", n), "package p; type T"+rand.Text()+" int") // so no build cache has it
 		fmt.Fprintf(&imports, "import _ \"small/p%d\"\n", n)
 	}
 	c.write("cmd/proxy/main.go", "package main\n"+imports.String()+`import "os"
