@@ -14,7 +14,7 @@ import (
 )
 
 func TestDetectLeavesReplayedMailOutOfTheBackground(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "one goroutine")
 	dir := t.TempDir()
 	d := &detectRun{env: &env{scratch: dir, binary: filepath.Join(dir, "shipped")}, folder: dir}

@@ -125,7 +125,7 @@ func TestTableFull(t *testing.T) {
 // TestFlood sends many times more triplets than there is room for. One in a hundred belongs to a
 // known sender; none of these may be forgotten, and memory stays within its limit.
 func TestFlood(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	flood(t, 16<<20, smtptest.Rounds(1_250_000))
 }
 

@@ -288,6 +288,7 @@ func TestHostileReporters(t *testing.T) {
 
 // TestFlood: a flood of new spam to traps leaves room for people's reports.
 func TestFlood(t *testing.T) {
+	smtptest.Slow(t)
 	smtptest.Unraced(t, "there is one goroutine")
 	d := newDesk(t, cluster.New(cluster.Config{}), noon())
 	for n := range uint64(mostEvidence + 100) {

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // Each bounce in testdata leads to the message, whoever wrote it. Without an id, the search
@@ -158,6 +160,7 @@ func FuzzParseQuery(f *testing.F) {
 
 // Whatever its bits are, an id is read as one.
 func TestEveryIDIsRead(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine")
 	random := rand.New(rand.NewPCG(1, 2))
 	for n := range 3000 {
 		want := id{session: random.Uint64(), serial: uint32(n % 3)}.String()

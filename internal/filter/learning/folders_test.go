@@ -222,6 +222,7 @@ func TestFindingsAboutTheSenderAreNoFeatures(t *testing.T) {
 }
 
 func TestLessonYieldsToReports(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	p := newNetwork().add(t)
 	p.learn(LessonConfig{}, folders(40))
 	p.enterOpinion(t.Context(), Opinion{Ham: true, Sample: p.sample(mail{domain: "shop1.test", text: spamText(1)}.content())})
@@ -272,6 +273,7 @@ func TestSentMailMakesKnown(t *testing.T) {
 }
 
 func TestProvenModelTagsAlone(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	// Good mail is pages, and spam is plain text: so a plain letter is built like spam.
 	plain := func(i int) string {
 		return writeText(i, "bargain miracle slimming exclusive jackpot voucher hurry unlock secret gadget discount claim", "%s")

@@ -55,6 +55,7 @@ func TestNeighbourTeachesOnlyItself(t *testing.T) {
 }
 
 func TestNeighbourMakesNothingMisfiled(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine teaches and fits")
 	p := newNetwork().add(t)
 	p.learn(LessonConfig{Tenant: "z.test"}, folders(100))
 	s := p.learn(LessonConfig{Tenant: "y.test"}, func(add adder) { add(Good, spamStored(500)) })

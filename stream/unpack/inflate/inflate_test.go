@@ -275,7 +275,7 @@ func TestCut(t *testing.T) {
 
 // Streams much longer than the window, also flushed in between.
 func TestLong(t *testing.T) {
-	smtptest.Long(t)
+	smtptest.Slow(t)
 	for _, s := range samples(500_000) {
 		for _, level := range []int{-2, 0, 1, 6} {
 			packed := compress(t, s.data, level)
