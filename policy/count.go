@@ -33,6 +33,10 @@ func (j judge) makeLine(f *Finding, withShadow bool) tally.Line {
 	if l.Why != "" {
 		l.Given = tally.ToGrains(f.Note.Given)
 	}
+	l.Most = l.Given
+	if most := tally.FindMost(f.Rule, l.Source); most > 0 {
+		l.Most = max(l.Given, tally.ToGrains(most))
+	}
 	switch {
 	case r.off || !j.concerns(f):
 		return tally.Line{Given: l.Given, Why: tally.Off}

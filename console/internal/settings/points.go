@@ -10,6 +10,7 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/filter/catalog"
+	"sluice/internal/filter/tally"
 	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 )
@@ -65,7 +66,9 @@ func (c *Pages) findRules(words string, changed map[string]bool) []string {
 func (c *Pages) makeRuleCard(name string, from layers) card {
 	rule, hint := catalog.Find(name), c.setup.Meaning(name)
 	points := field{Name: "rules." + name + ".score", Label: "Points", Kind: "number"}
-	if rule.Score != 0 { // else its module may compute them
+	if most := tally.FindMost(name, tally.SiteModel); most > 0 {
+		points.Value = formatPoints(&most)
+	} else if rule.Score != 0 { // else its module may compute them
 		points.Value = formatPoints(&rule.Score)
 	}
 	action := field{Name: "rules." + name + ".action", Label: "Action", Value: rule.Force.String(), Menu: ruleActions}

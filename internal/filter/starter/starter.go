@@ -20,6 +20,7 @@ import (
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/learning"
 	"sluice/internal/filter/sender"
+	"sluice/internal/filter/tally"
 	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 )
@@ -34,7 +35,7 @@ const (
 	// to mostPoints. They are a nudge for mail against which other rules have much.
 	leastSum    = -0.5
 	leastPoints = 1
-	mostPoints  = 5
+	mostPoints  = tally.ModelPoints
 	// fullLength is the length of an excerpt from which it gets all its points: 80 octets. A few words prove little.
 	fullLength = 80
 	// clearSum is the sum from which people are told without reserve that a text reads like spam.

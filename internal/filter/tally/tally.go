@@ -17,8 +17,24 @@ const MaxPoints = 1e6
 const (
 	point  Grains = 1000
 	margin        = point / 10 // by which a score stays below a threshold that it must not reach
-	sure          = 7 * point  // a model that gives so much has shown how seldom it is wrong, and may tag alone
 )
+
+// The most points that models give.
+const (
+	ModelPoints = 5
+	SurePoints  = 7 // of a site's model that has shown how seldom it is wrong, and may tag alone
+)
+
+// FindMost returns the most that the rule of a built-in model can give, or 0 for any other rule.
+func FindMost(rule string, by Source) float64 {
+	switch {
+	case rule == "learned.score" && by == SiteModel:
+		return SurePoints
+	case rule == "learned.score", rule == "learned.starter":
+		return ModelPoints
+	}
+	return 0
+}
 
 // ToGrains converts points; NaN is 0.
 func ToGrains(points float64) Grains {
@@ -37,6 +53,7 @@ type Line struct {
 	Why              Why    // the last step that has changed Counted
 	Leeway, Withheld Grains // as in policy.Finding
 	Source           Source
+	Most             Grains // that the rule can give; for all but models it is Given
 	Set              Grains // the operator's score for the rule, if IsSet
 	IsSet            bool
 }
@@ -55,6 +72,9 @@ const (
 )
 
 func (l *Line) isGuess() bool { return l.Source >= SiteModel }
+
+// isRaised reports whether the operator's score replaces the points. He may then mean the rule to stop mail.
+func (l *Line) isRaised() bool { return l.IsSet && l.Set > l.Most }
 
 func (l *Line) count(n Grains, why Why) {
 	if n != l.Counted {
@@ -132,14 +152,13 @@ func Count(lines []Line, at Thresholds) Total {
 	return Total{score, uncapped - score, top}
 }
 
-// applySetting lets the operator's score count. Up to the rule's own it is one more cap. With a higher one he may mean the
-// rule to stop mail, so that counts in full.
+// applySetting lets the operator's score count. Up to the rule's most it is one more cap, and a higher one counts in full.
 func (l *Line) applySetting() {
 	switch {
 	case !l.IsSet:
 	case l.Why == Repeated:
 		l.Counted = 0
-	case l.Set > l.Given:
+	case l.isRaised():
 		l.Leeway, l.Withheld = max(0, l.Leeway-max(0, l.Counted)), 0
 		l.count(l.Set, Set)
 	default:
@@ -214,7 +233,7 @@ func chooseModel(lines []Line) int {
 }
 
 // limitModel lets a guess neither get a message rejected, nor stop one against which the rules have nothing. If the
-// operator has set its score, he may mean it to stop mail alone.
+// operator has raised its score, he may mean it to stop mail alone.
 func (l *Line) limitModel(rules Grains, at Thresholds) {
 	stayBelow := func(threshold Grains, why Why) {
 		if threshold > 0 {
@@ -222,9 +241,9 @@ func (l *Line) limitModel(rules Grains, at Thresholds) {
 		}
 	}
 	stayBelow(at.Reject, ModelCap)
-	if rules <= 0 && !l.IsSet {
+	if rules <= 0 && !l.isRaised() {
 		stayBelow(at.Quarantine, ModelAlone)
-		if l.Given < sure {
+		if l.Given < SurePoints*point {
 			stayBelow(at.Tag, ModelAlone)
 		}
 	}

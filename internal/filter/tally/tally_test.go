@@ -102,8 +102,14 @@ func TestSettingsBehaveAndLinesAddUp(t *testing.T) {
 			return d, w
 		}
 		own := f.Note.Itemize("", f.Score+f.Withheld).Given
+		switch {
+		case f.Rule == "learned.score" && f.Mild:
+			own = 7
+		case f.Rule == "learned.score", f.Rule == "learned.starter":
+			own = max(own, 5)
+		}
 		unset, unsetWeight := with(nil)
-		if d, w := with(&own); !f.Mild && (d != unset || w != unsetWeight) { // a model has no default
+		if d, w := with(&own); d != unset || w != unsetWeight {
 			t.Fatalf("seed %d: %s set to its default gives %+v %+v, not %+v %+v", seed, f.Rule, d, w, unset, unsetWeight)
 		}
 		before := tally.MaxPoints

@@ -113,3 +113,8 @@ func TestRulePointsLeaveTheFileInForce(t *testing.T) {
 	s.admin().want(404, `PATCH /settings/tenant: {"greylist": "off"}`)
 	s.operator().want(400, `PATCH /settings/tenant: {"rules.pdf.script.score": "many"}`)
 }
+
+func TestRulePointsShowAModelsMost(t *testing.T) {
+	startModelSite(t, "").operator().see("GET /settings/tenant:?section=points&q=learned.",
+		`name="was.rules.learned.starter.score" value="5"`, `name="was.rules.learned.score.score" value="7"`)
+}
