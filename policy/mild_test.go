@@ -16,12 +16,16 @@ func TestMildFinding(t *testing.T) {
 		score        float64
 		rule         string
 	}{
-		"it helps to tag":       {Level{Thresholds: usual}, 1, 5, Tag, 6, "learned.score"},
-		"never to reject":       {Level{Thresholds: usual}, 12, 5, Tag, 14.9, "links.a"},
-		"others reject":         {Level{Thresholds: usual}, 15, 5, Reject, 15, "links.a"},
-		"below 0 it counts":     {Level{Thresholds: usual}, 16, -2, Tag, 14, "links.a"},
-		"it does not tag alone": {Level{Thresholds: Thresholds{Tag: new(4.0)}}, 0, 5, Deliver, 3.9, ""},
-		"a sure one does":       {Level{Thresholds: usual}, -0.5, 7, Tag, 6.5, "learned.score"},
+		"it helps to tag":        {Level{Thresholds: usual}, 1, 5, Tag, 6, "learned.score"},
+		"never to reject":        {Level{Thresholds: usual}, 12, 5, Tag, 14.9, "links.a"},
+		"others reject":          {Level{Thresholds: usual}, 15, 5, Reject, 15, "links.a"},
+		"below 0 it counts":      {Level{Thresholds: usual}, 16, -2, Tag, 14, "links.a"},
+		"it does not tag alone":  {Level{Thresholds: Thresholds{Tag: new(4.0)}}, 0, 5, Deliver, 3.9, ""},
+		"a sure one does":        {Level{Thresholds: usual}, -0.5, 7, Tag, 6.5, "learned.score"},
+		"it stays below 10":      {Level{Thresholds: usual}, 4, 7, Tag, 9.9, "learned.score"},
+		"unless rules have much": {Level{Thresholds: usual}, 8, 7, Tag, 13, "links.a"},
+		"a lowered one does not tag alone either": {
+			Level{Thresholds: Thresholds{Tag: new(4.0)}, Rules: map[string]RuleSetting{"learned.score": {Score: new(4.5)}}}, 0, 5, Deliver, 3.9, ""},
 		"but it holds nothing alone": {
 			Level{Thresholds: Thresholds{Tag: new(4.0), Reject: new(6.0)}}, 0, 7, Tag, 5.9, "learned.score"},
 		"unless the operator gives it more": {

@@ -57,15 +57,15 @@ func TestWhatCapsWithhold(t *testing.T) {
 		withheld             float64
 		sure                 bool
 	}{
-		"below the cap":      {level: usual, others: 7, mild: 7},
-		"just below":         {level: usual, others: 7.95, mild: 7, withheld: 0.05},
-		"at the threshold":   {level: usual, others: 8, mild: 7, withheld: 0.1, sure: true},
+		"below the cap":      {level: usual, others: 9, mild: 7},
+		"just below":         {level: usual, others: 9.95, mild: 7, withheld: 0.05},
+		"at the threshold":   {level: usual, others: 10, mild: 7, withheld: 0.1, sure: true},
 		"leeway":             {level: usual, others: 17, leeway: 5, withheld: 2.1, sure: true},
-		"both caps":          {level: usual, others: 17, leeway: 5, mild: 7, withheld: 9.1, sure: true},
-		"a module's cap":     {level: usual, others: 7, cut: 2, mild: 7, withheld: 2, sure: true},
-		"rejected":           {level: usual, others: 15, mild: 7, withheld: 7},
-		"a relaxed mailbox":  {level: usual, others: 9, mild: 7, personal: Personal{Sensitivity: 1.5}},
-		"an allowed sender":  {level: usual, others: 9, mild: 7, personal: Personal{Listing: Allowed}, withheld: 1.1},
+		"both caps":          {level: usual, others: 17, leeway: 5, mild: 7, withheld: 7.1, sure: true},
+		"a module's cap":     {level: usual, others: 9, cut: 2, mild: 7, withheld: 2, sure: true},
+		"rejected":           {level: usual, others: 15, mild: 7, withheld: 5},
+		"a relaxed mailbox":  {level: usual, others: 11, mild: 7, personal: Personal{Sensitivity: 1.5}},
+		"an allowed sender":  {level: usual, others: 11, mild: 7, personal: Personal{Listing: Allowed}, withheld: 1.1},
 		"nothing is refused": {level: with(func(l *Level) { l.Thresholds.Reject = nil }), others: 12, mild: 7},
 		"a rule in shadow":   {level: with(func(l *Level) { l.Rules = map[string]RuleSetting{"learned.score": {Shadow: true}} }), others: 12, mild: 7},
 	} {

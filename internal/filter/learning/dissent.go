@@ -87,17 +87,17 @@ func countMisranked(tests []test) (pairs int) {
 	return pairs
 }
 
-// A tally counts examples, and those whose label is contradicted by a model that has not seen their sender.
-type tally struct{ all, contradicted int }
+// A dispute counts examples, and those whose label is contradicted by a model that has not seen their sender.
+type dispute struct{ all, contradicted int }
 
-func (t tally) plus(contradicted bool) tally {
-	return tally{t.all + 1, t.contradicted + btoi(contradicted)}
+func (t dispute) plus(contradicted bool) dispute {
+	return dispute{t.all + 1, t.contradicted + btoi(contradicted)}
 }
 
-// A hearing has the tallies of one fit.
+// A hearing has the disputes of one fit.
 type hearing struct {
-	examples tally
-	reports  map[uint64]tally // of users, by tenant
+	examples dispute
+	reports  map[uint64]dispute // of users, by tenant
 }
 
 func (h *hearing) add(x *example, sum float64) {
@@ -111,7 +111,7 @@ func (h *hearing) add(x *example, sum float64) {
 // listDissenters returns the tenants whose reports are contradicted far more than the rest, sorted.
 func (h *hearing) listDissenters() (tenants []uint64) {
 	for tenant, own := range h.reports {
-		rest := tally{h.examples.all - own.all, h.examples.contradicted - own.contradicted}
+		rest := dispute{h.examples.all - own.all, h.examples.contradicted - own.contradicted}
 		if own.contradicted >= leastContradicted &&
 			own.contradicted*(rest.all-rest.contradicted) > dissentFactor*rest.contradicted*(own.all-own.contradicted) {
 			tenants = append(tenants, tenant)

@@ -82,7 +82,7 @@ func fit(ctx context.Context, bg backgroundFunc, good, spam []*example) *model {
 	var sums [2][]float64 // of good mail and of spam
 	var unfamiliar []float64
 	taught := slices.Concat(all, listGoodForms(all), bg().whole, listGoodForms(bg().whole), bg().others)
-	w, heard := new(weights), hearing{reports: map[uint64]tally{}}
+	w, heard := new(weights), hearing{reports: map[uint64]dispute{}}
 	for fold := range uint64(folds) {
 		clear(w[:])
 		w.train(ctx, leaveOutFold(taught, fold))

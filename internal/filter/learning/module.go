@@ -45,7 +45,7 @@ func (m Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure:
 type judging struct {
 	panel   panel           // nil: none counts
 	placing *sender.Placing // nil: not known yet
-	circumstances
+	second  Second
 	reading *reading       // nil: the features are not complete yet
 	take    func(*scanner) // if set, it gets the finished scanner, and nothing is scored
 }
@@ -134,9 +134,6 @@ func (s *scanner) judge() {
 	if !s.finished || s.placing == nil {
 		return
 	}
-	if s.panel != nil {
-		s.points = sumRules(s.channel)
-	}
 	f, by := policy.Finding{Rule: ruleScore, Mild: true}, 0
 	for i, m := range s.panel {
 		if points := s.countPoints(m, s.reading.sums[i]); i == 0 || points < f.Score {
@@ -163,9 +160,9 @@ func (s *scanner) countPoints(m *model, sum float64) float64 {
 	case (known || s.placing.IsDemoted()) && sum <= m.median:
 		return goodPoints
 	case known && s.placing.Introduced:
-		return min(m.countPoints(sum, s.circumstances), knownPoints)
+		return min(m.countPoints(sum, s.second), knownPoints)
 	}
-	return m.countPoints(sum, s.circumstances)
+	return m.countPoints(sum, s.second)
 }
 
 // ObserveOutcome makes an example of a message that was judged, with the label that follows.

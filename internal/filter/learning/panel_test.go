@@ -21,7 +21,7 @@ func makeKind(tenant, kind, n int, spam bool) []*example {
 // isSpamAt reports whether all of a tenant's panel takes a new message of a kind for spam.
 func isSpamAt(shared *model, tenant, kind int) bool {
 	f, p := &makeKind(999, kind, 1, false)[0].features, shared.choosePanel(uint64(tenant))
-	return p.counts() && !slices.ContainsFunc(p, func(m *model) bool { return m.countPoints(m.weights.sum(f), circumstances{}) < strangerPoints })
+	return p.counts() && !slices.ContainsFunc(p, func(m *model) bool { return m.countPoints(m.weights.sum(f), Second{}) < strangerPoints })
 }
 
 // Tenants of any size agree on one kind of spam, and each calls a further kind spam. The last one teaches nothing.

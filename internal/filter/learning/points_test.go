@@ -16,8 +16,8 @@ import (
 
 func TestPoints(t *testing.T) {
 	for name, c := range map[string]struct {
-		young                    bool
-		sum, second, rules, want float64
+		young             bool
+		sum, second, want float64
 	}{
 		"above the start":            {sum: 6.54, want: 2.5},
 		"the second opinion agrees":  {sum: 6, second: 2, want: 4},
@@ -27,12 +27,10 @@ func TestPoints(t *testing.T) {
 		"reported spam":              {sum: spamSum, want: surePoints},
 		"the same, with padding":     {sum: spamSum, second: -20, want: surePoints},
 		"the same, at a young site":  {sum: spamSum, young: true, want: strangerPoints},
-		"it stays below quarantine":  {sum: spamSum, rules: 4, want: 5.9},
-		"unless rules have much":     {sum: spamSum, rules: 8, want: strangerPoints},
 		"a stranger gains no points": {sum: -9, want: 0},
 	} {
 		m := &model{weights: new(weights), start: 4, sure: 10, spam: 1, spamAbove: 1, spamSure: btoi(!c.young)}
-		if got := m.countPoints(c.sum, circumstances{c.rules, Second{Sum: c.second}}); got != c.want {
+		if got := m.countPoints(c.sum, Second{Sum: c.second}); got != c.want {
 			t.Errorf("%s: %v points, want %v", name, got, c.want)
 		}
 	}
@@ -54,7 +52,7 @@ func TestBackgroundSparesUnfamiliarMail(t *testing.T) {
 	for _, one := range all {
 		f := p.sample([]byte(one.Content)).features
 		for _, m := range []*model{with, without} {
-			delayed[m] += btoi(m.countPoints(m.weights.sum(&f), circumstances{}) >= 4)
+			delayed[m] += btoi(m.countPoints(m.weights.sum(&f), Second{}) >= 4)
 		}
 	}
 	if delayed[with] > len(all)/100 || delayed[without] < len(all)/10 || with.spamAbove != len(spam) {

@@ -142,6 +142,7 @@ func Count(lines []Line, at Thresholds) Total {
 	uncapped := sumRules(lines, func(l Line) Grains { return l.Counted + l.Withheld }, false)
 	score := sumRules(lines, func(l Line) Grains { return l.Counted }, true)
 	score = limitReports(lines, score, firm, at.Reject)
+	limitSure(lines, score)
 	if i := chooseModel(lines); i >= 0 {
 		uncapped += lines[i].Counted
 		lines[i].limitModel(score, at)
@@ -199,6 +200,20 @@ func limitReports(lines []Line, score, firm, reject Grains) Grains {
 		}
 	}
 	return score
+}
+
+// belowQuarantine is the score up to which a site's model counts more than ModelPoints: 9.9, as setup quarantines from 10.
+// The recipient's own threshold would mute the model at a forwarding mailbox, which quarantines from 6.
+const belowQuarantine = 10*point - margin
+
+// limitSure lets a sure model's extra points only tag. A circular from a freemail address has nearly 5 by the rules, and the
+// form of a scam.
+func limitSure(lines []Line, rules Grains) {
+	for i := range lines {
+		if l := &lines[i]; l.Source == SiteModel && !l.isRaised() {
+			l.count(min(l.Counted, max(ModelPoints*point, belowQuarantine-rules)), SureCap)
+		}
+	}
 }
 
 // chooseModel leaves points to one guess, and returns its line, or -1. Models read the same text, so the highest counts, unless

@@ -17,6 +17,7 @@ const (
 	Set        Why = "set"
 	Surplus    Why = "surplus"
 	Reported   Why = "reported"
+	SureCap    Why = "sure"
 	OneModel   Why = "one_model"
 	ModelCap   Why = "model"
 	ModelAlone Why = "model_alone"
@@ -35,6 +36,7 @@ var sentences = map[Why]string{
 	Set:        "The settings give the rule these points.",
 	Surplus:    "Another filter adds only what it has beyond the content rules.",
 	Reported:   "Points from users' reports stop below the threshold for rejection.",
+	SureCap:    "Learned points above 5 count only up to a score of 9.9.",
 	OneModel:   "Only one model counts.",
 	ModelCap:   "A model's points stop below the threshold for rejection.",
 	ModelAlone: "The rules give no points, so a model's stop below the next threshold.",
