@@ -201,9 +201,9 @@ type finder struct{ rule string }
 
 func (finder) Name() string { return "sender" }
 
-func (f finder) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel) filter.Scanner {
+func (f finder) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	ch.Publish(policy.Finding{Rule: f.rule})
-	return nil
+	return sender.Module{Alone: true}.Open(s, e, ch)
 }
 
 // Whether a sender is new says nothing about stored mail, and every first spam would teach it.
@@ -215,7 +215,7 @@ func TestFindingsAboutTheSenderAreNoFeatures(t *testing.T) {
 		return s.Sample.features
 	}
 	for _, rule := range []string{"sender.first", "sender.unproven"} {
-		if !reflect.DeepEqual(read(), read(filter.Entry{Module: finder{rule}})) {
+		if !reflect.DeepEqual(read(sender.Module{Alone: true}.Entry()), read(filter.Entry{Module: finder{rule}})) {
 			t.Errorf("%s is a feature", rule)
 		}
 	}

@@ -46,8 +46,7 @@ type judging struct {
 	panel   panel           // nil: none counts
 	placing *sender.Placing // nil: not known yet
 	second  Second
-	reading *reading       // nil: the features are not complete yet
-	take    func(*scanner) // if set, it gets the finished scanner, and nothing is scored
+	reading *reading // nil: the features are not complete yet
 }
 
 // A reading is what was read of a message, for its outcome.
@@ -111,29 +110,17 @@ func (s *scanner) read(from *sender.Sender) *reading {
 
 // vet doubts a message that all models would give more than a known sender's points.
 func (s *scanner) vet(v *sender.Vet) {
-	v.Doubted = s.panel != nil && s.finished
+	v.Doubted = s.panel != nil
 	for i, m := range s.panel {
 		v.Doubted = v.Doubted && s.read(&v.Sender).sums[i] > m.start+knownPoints
 	}
 }
 
-// place reads the message, if its content and its sender are known. That is before the rules that wait for the sender,
-// which are no features.
-func (s *scanner) place() {
-	if s.finished && s.placing != nil {
-		readings.Publish(s.channel, s.read(&s.placing.Sender))
-	}
-}
+// place reads the message. That is before the rules that wait for the sender, which are no features.
+func (s *scanner) place() { readings.Publish(s.channel, s.read(&s.placing.Sender)) }
 
-// judge publishes the message's finding, if its content and its sender are known. They come in either
-// order, but not at the same time: a scanner that is Ready finishes before those that wait.
+// judge publishes the message's finding.
 func (s *scanner) judge() {
-	if s.take != nil {
-		s.take(s)
-	}
-	if !s.finished || s.placing == nil {
-		return
-	}
 	f, by := policy.Finding{Rule: ruleScore, Mild: true}, 0
 	for i, m := range s.panel {
 		if points := s.countPoints(m, s.reading.sums[i]); i == 0 || points < f.Score {
@@ -269,11 +256,10 @@ func (*Sampler) Name() string { return moduleName }
 
 func (m *Sampler) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	k := m.Learner.key
-	var from sender.Sender
-	sender.Found.Subscribe(ch, func(found sender.Sender) { from = found })
 	s := openScanner(k, ch)
-	s.unhashed = m.Unhashed
-	s.take = func(s *scanner) {
+	s.unhashed, s.stored = m.Unhashed, true
+	sender.Placed.Subscribe(ch, func(p sender.Placing) {
+		from := p.Sender
 		from.Name, from.Other = m.Proven, m.Other
 		m.Sample = &Sample{features: s.complete(&from, m.Traced), text: s.text, atOnce: s.atOnce, sender: k.hashSender(&from, m.Sites)}
 		m.Sample.circumstances = circumstances{sumRules(ch), s.second}
@@ -283,6 +269,6 @@ func (m *Sampler) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel
 		if !m.Traced {
 			m.Sample.claimed = k.hash(ofSender, sender.NameOf(from.Author, m.Sites))
 		}
-	}
+	})
 	return s
 }

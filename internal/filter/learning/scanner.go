@@ -51,7 +51,7 @@ type scanner struct {
 	atOnce  uint64 // its other hash, of a reported message only
 
 	size, links, hosts int
-	finished           bool
+	finished, stored   bool
 
 	judging
 }
@@ -74,7 +74,7 @@ func openScanner(k *key, ch *filter.Channel) *scanner {
 }
 
 func (s *scanner) takeExcerpt(text []byte) {
-	if s.text = s.key.hashText(text); s.take != nil {
+	if s.text = s.key.hashText(text); s.stored {
 		s.atOnce = s.key.hashTextAtOnce(text)
 	}
 	if s.unhashed != nil {
@@ -186,7 +186,7 @@ func (*scanner) Write([]byte)           {}
 func (*scanner) ClosePart(*filter.Part) {}
 func (*scanner) IsReady() bool          { return true }
 
-// Finish adds what only the whole message shows. The message is judged once its sender is known too.
+// Finish adds what only the whole message shows.
 func (s *scanner) Finish(ctx context.Context) error {
 	if err := s.excerpt.Finish(ctx); err != nil {
 		return err
@@ -201,8 +201,6 @@ func (s *scanner) Finish(ctx context.Context) error {
 		s.add(markupGroup, name)
 	}
 	s.finished = true
-	s.place()
-	s.judge()
 	return nil
 }
 
@@ -233,6 +231,6 @@ func (s *scanner) Close() {
 	s.reset()
 	s.pages.Reset()
 	s.channel, s.excerpt, s.judging = nil, nil, judging{}
-	s.text, s.atOnce, s.size, s.links, s.hosts, s.finished = 0, 0, 0, 0, 0, false
+	s.text, s.atOnce, s.size, s.links, s.hosts, s.finished, s.stored = 0, 0, 0, 0, 0, false, false
 	scanners.Put(s)
 }

@@ -143,7 +143,9 @@ func (s *scanner) identifyByHeader() Sender {
 	return Identify(Facts{Read: &s.from.From, Client: Client(s.peer, s.module.Exempt, s.received)})
 }
 
-func (*scanner) IsReady() bool                 { return true }
+// IsReady returns false if the scanner publishes on Found, which must follow the Finish of those that read content.
+func (s *scanner) IsReady() bool { return !s.module.Alone }
+
 func (*scanner) Write([]byte)                  {}
 func (*scanner) OpenPart(*filter.Part)         {}
 func (*scanner) PartData(*filter.Part, []byte) {}

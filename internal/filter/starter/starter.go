@@ -67,7 +67,7 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 	s.channel, s.envelope, s.proven = ch, e, m.Proven
 	s.excerpt.open(ch)
 	sender.Described.Subscribe(ch, s.describe)
-	sender.Placed.Subscribe(ch, s.place)
+	sender.Placed.Subscribe(ch, s.judge)
 	return s
 }
 
@@ -83,42 +83,29 @@ type judging struct {
 	described sender.Description
 	proven    string // Module.Proven
 	opinion
-	finished bool
-	placed   bool
-	placing  sender.Placing
 }
 
 var scanners = sync.Pool{New: func() any { return new(scanner) }}
 
 func (s *scanner) describe(d sender.Description) { s.described = d }
 
-func (s *scanner) place(p sender.Placing) {
-	p.Name = cmp.Or(p.Name, s.proven)
-	s.placing, s.placed = p, true
-	s.judge()
-}
-
-// Finish sums up the text. The message is judged once its sender is known too.
+// Finish sums up the text.
 func (s *scanner) Finish(context.Context) error {
-	s.opinion, s.finished = s.readBy(shipped()), true
-	s.judge()
+	s.opinion = s.readBy(shipped())
 	return nil
 }
 
-// judge publishes the message's finding, if its text and its sender are known. They come in either order, but not at
-// the same time: a scanner that is Ready finishes before those that wait.
-func (s *scanner) judge() {
-	if !s.finished || !s.placed {
-		return
-	}
+// judge publishes the message's finding.
+func (s *scanner) judge(from sender.Placing) {
+	from.Name = cmp.Or(from.Name, s.proven)
 	excuse := ""
 	if s.points > 0 {
 		s.points = min(s.points, leastPoints+s.sum-leastSum-s.described.Phrased) // the sum has those words too
-		excuse = s.findExcuse()
+		excuse = s.findExcuse(&from)
 	}
 	second := s.weigh(excuse != "")
 	learning.SecondOpinion.Publish(s.channel, second)
-	if second.Points == 0 || s.placing.Standing == sender.Familiar || s.placing.Doubted {
+	if second.Points == 0 || from.Standing == sender.Familiar || from.Doubted {
 		return
 	}
 	f := Rules[0].Finding(nil)
@@ -133,8 +120,8 @@ func (s *scanner) judge() {
 
 // findExcuse returns why the message is of a kind in which good mail and spam read much alike, or "". Anybody can write
 // the fields of a reply or a list, so a reply must quote, and somebody must answer for a list.
-func (s *scanner) findExcuse() string {
-	switch from := &s.placing; {
+func (s *scanner) findExcuse(from *sender.Placing) string {
+	switch {
 	case s.described.Reply:
 		return "it is a reply"
 	case s.described.Demand && (from.Name != "" || !from.Outside):

@@ -127,7 +127,7 @@ func (t *teacher) passToSampler(ctx context.Context, s *learning.Sampler, messag
 		t.log.Error("a report is not learned from", "error", err)
 		return
 	}
-	assemble.Send(ctx, modules, s.Envelope, message)
+	assemble.Send(context.WithoutCancel(ctx), modules, s.Envelope, message) // or the sample could be written after the return
 }
 
 func (t *teacher) writeLearnedGauges(w io.Writer) {
