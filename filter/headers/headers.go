@@ -52,7 +52,7 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 		s.message.sites = sites.Default()
 	}
 	filter.Links.Subscribe(ch, func(filter.Link) { s.message.linked = true })
-	s.traits.Follow(ch, s.excuse)
+	s.traits.Follow(ch, s.excuse, s.excuse)
 	return s
 }
 
@@ -145,7 +145,7 @@ func (s *scanner) judgeRules(rules []rule) {
 func (s *scanner) excuse() {
 	m, sum := &s.message, s.traits
 	list := tally.Posted.If(m.isPosted()) | tally.Bulk.If(m.listed)
-	sum.Excuse(s.channel, sum.Proof(), list, func(p traits.Proof) tally.Excuse {
+	sum.Excuse(s.channel, func(p traits.Proof) tally.Excuse {
 		notice := p.IsOpen() || sum.IsNotice(p)
 		return list.If(p.BelievesList()) | tally.Notice.If(notice) | tally.OwnNotice.If(p.IsOpen() || notice && sum.Brand == "") |
 			tally.Forwarded.If(sum.Forwarded || !s.ended && (s.named != "" || s.alias != "")) |

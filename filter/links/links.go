@@ -51,7 +51,7 @@ func (m Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 	s := scanners.Get().(*scanner)
 	s.ch, s.envelope, s.traits.sites = ch, e, m.Sites
 	s.traits.sum = sums.Of(ch, e, m.Authenticates)
-	s.traits.sum.Follow(ch, s.judgeSender)
+	s.traits.sum.Follow(ch, s.judgeSender, s.excuse)
 	s.lists = visible.Links.Wanted(ch)
 	if m.Sites == nil {
 		s.traits.sites = sites.Default()

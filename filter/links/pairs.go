@@ -102,16 +102,16 @@ func (t *traits) findExcuses(p sums.Proof) tally.Excuse {
 		tally.Calendar.If(t.invites && slices.ContainsFunc(t.targets[:], p.Authenticates)) // such a service cannot sign for its user
 }
 
+func (s *scanner) excuse() { s.traits.sum.Excuse(s.ch, s.traits.findExcuses) }
+
 // judgeSender publishes the findings that depend on who has sent the message, once that and its end are known.
 func (s *scanner) judgeSender() {
 	t, p := &s.traits, s.traits.sum.Proof()
 	if !t.ended || p.IsOpen() {
 		return
 	}
-	if t.sum.Excuse(s.ch, p, tally.Known|tally.Reply|tally.Bulk, t.findExcuses); t.judged {
-		return
-	}
-	t.judged, t.home = true, t.sum.LeadsHome(p)
+	s.excuse()
+	t.home = t.sum.LeadsHome(p)
 	isPicture := s.notes[pictureOnly].state == noted && !t.home && (!t.inward || t.anchors > 0)
 	s.publishIf(isPicture, pictureOnly, s.notes[pictureOnly].part)
 	s.publishIf(t.hostedForm != nil, hosted, t.hostedForm)

@@ -51,12 +51,12 @@ type traits struct {
 	hostedForm *filter.Part // has such a link to free hosting or a shortener
 
 	// These are known at the end.
-	home          bool // a link leads to the sender's site
-	rented        bool // one has points for leading to free hosting or a shortener
-	onlyBlank     bool // all anchors are empty
-	ended, judged bool
-	falseInvoice  bool
-	inDocument    ruleSet // the rules that the words of a PDF break
+	home         bool // a link leads to the sender's site
+	rented       bool // one has points for leading to free hosting or a shortener
+	onlyBlank    bool // all anchors are empty
+	ended        bool
+	falseInvoice bool
+	inDocument   ruleSet // the rules that the words of a PDF break
 
 	inPDF    string // the registered domain to which the links in PDF files lead
 	mixedPDF bool   // they lead to several

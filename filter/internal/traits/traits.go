@@ -96,19 +96,17 @@ func (s *Sum) addIdentity(i filter.Identity) {
 	}
 }
 
-// addStanding comes before addSender, as the module of package sender is opened before ours.
 func (s *Sum) addStanding(p sender.Placing) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.proof = s.proof.of(p.Sender)
 	s.proof.known, s.proof.demoted = p.Standing == sender.Familiar, p.IsDemoted()
 }
 
 func (s *Sum) addSender(from sender.Sender) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.proof = s.proof.of(from)
-	s.proof.awaited = false
+	s.proof.awaited, s.proof.checked = false, true
+	s.proof.author, s.proof.shared, s.proof.address = from.Name != "", from.Freemail, from.Author
 }
 
 // Proof returns what authentication has shown so far.
@@ -118,18 +116,18 @@ func (s *Sum) Proof() Proof {
 	return s.proof
 }
 
-// Follow calls f whenever authentication has shown more. That is never while a scanner that is Ready finishes.
-func (s *Sum) Follow(ch *filter.Channel, f func()) {
+// Follow calls found when authentication has ended, and then placed when the sender's standing is known.
+func (s *Sum) Follow(ch *filter.Channel, found, placed func()) {
 	if s.Proof().awaited {
-		sender.Placed.Subscribe(ch, func(sender.Placing) { f() })
-		sender.Found.Subscribe(ch, func(sender.Sender) { f() })
+		sender.Found.Subscribe(ch, func(sender.Sender) { found() })
+		sender.Placed.Subscribe(ch, func(sender.Placing) { placed() })
 	}
 }
 
-// Excuse gives ch the excuses that find returns for p. Until authentication has ended, those in pending hold too. The site's
-// model reads a message's findings just before that, so no stored example has a rule that they excuse.
-func (s *Sum) Excuse(ch *filter.Channel, p Proof, pending tally.Excuse, find func(Proof) tally.Excuse) {
-	common := (tally.Unchecked | pending).If(p.awaited) | tally.Believed.If(p.BelievesAuthor() || p.isRelayed() && s.HasOwnLink(p))
+// Excuse gives ch the excuses that find returns for what is proven by now.
+func (s *Sum) Excuse(ch *filter.Channel, find func(Proof) tally.Excuse) {
+	p := s.Proof()
+	common := tally.Unchecked.If(p.awaited) | tally.Believed.If(p.BelievesAuthor() || p.isRelayed() && s.HasOwnLink(p))
 	e := tally.Excuses{Actual: common | find(p)}
 	if e.Unreported, p.known = e.Actual, true; p.demoted {
 		e.Unreported = common | find(p)
@@ -150,13 +148,8 @@ type Proof struct {
 	domains []string // registered domains that authenticate the message
 }
 
-func (p Proof) of(from sender.Sender) Proof {
-	p.checked, p.author, p.shared, p.address = true, from.Name != "", from.Freemail, from.Author
-	return p
-}
-
 // IsOpen reports whether the sender is still to be identified.
-func (p Proof) IsOpen() bool { return p.awaited && !p.checked }
+func (p Proof) IsOpen() bool { return p.awaited }
 
 // IsFirm reports whether From is authenticated, and is no freemail address.
 func (p Proof) IsFirm() bool { return p.author && !p.shared }

@@ -38,10 +38,10 @@ func (a authenticator) Finish(context.Context) error {
 		filter.Identities.Publish(a.channel, i)
 	}
 	from := sender.Identify(facts)
+	sender.Found.Publish(a.channel, from)
 	if from.Name == "known.test" {
 		sender.Placed.Publish(a.channel, sender.Placing{Sender: from, Standing: sender.Familiar})
 	}
-	sender.Found.Publish(a.channel, from)
 	return nil
 }
 

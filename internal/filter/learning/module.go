@@ -43,8 +43,7 @@ func (m Module) Entry() filter.Entry { return filter.Entry{Module: m, OnFailure:
 
 // judging is the part of a scanner that scores its message.
 type judging struct {
-	panel   panel           // nil: none counts
-	placing *sender.Placing // nil: not known yet
+	panel   panel // nil: none counts
 	second  Second
 	reading *reading // nil: the features are not complete yet
 }
@@ -66,9 +65,8 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 	}
 	s := openScanner(m.Learner.key, ch)
 	s.panel = m.Learner.choosePanel(e)
-	sender.Vetting.Subscribe(ch, s.vet)
-	sender.Placed.Subscribe(ch, func(p sender.Placing) { s.placing = &p; s.place() })
-	sender.Found.Subscribe(ch, func(sender.Sender) { s.judge() }) // after Placed, and after the rules that waited for it
+	sender.Found.Subscribe(ch, s.read)
+	sender.Placed.Subscribe(ch, s.judge)
 	return s
 }
 
@@ -97,33 +95,27 @@ func (l *Learner) choosePanel(e *filter.Envelope) (all panel) {
 	return all
 }
 
-// read completes the features and sums them up, once.
-func (s *scanner) read(from *sender.Sender) *reading {
-	if s.reading == nil {
-		s.reading = &reading{features: s.complete(from, true), text: s.text, channel: s.channel}
-		for _, m := range s.panel {
-			s.reading.sums = append(s.reading.sums, m.weights.sum(&s.reading.features))
-		}
+// read completes the features and sums them up. It doubts a message that all models would give more than a known
+// sender's points.
+func (s *scanner) read(from sender.Sender) {
+	s.reading = &reading{features: s.complete(&from, true), text: s.text, channel: s.channel}
+	doubted := s.panel != nil
+	for _, m := range s.panel {
+		sum := m.weights.sum(&s.reading.features)
+		s.reading.sums = append(s.reading.sums, sum)
+		doubted = doubted && sum > m.start+knownPoints
 	}
-	return s.reading
-}
-
-// vet doubts a message that all models would give more than a known sender's points.
-func (s *scanner) vet(v *sender.Vet) {
-	v.Doubted = s.panel != nil
-	for i, m := range s.panel {
-		v.Doubted = v.Doubted && s.read(&v.Sender).sums[i] > m.start+knownPoints
+	if doubted {
+		sender.Doubted.Publish(s.channel, struct{}{})
 	}
 }
-
-// place reads the message. That is before the rules that wait for the sender, which are no features.
-func (s *scanner) place() { readings.Publish(s.channel, s.read(&s.placing.Sender)) }
 
 // judge publishes the message's finding.
-func (s *scanner) judge() {
+func (s *scanner) judge(from sender.Placing) {
+	readings.Publish(s.channel, s.reading)
 	f, by := policy.Finding{Rule: ruleScore, Mild: true}, 0
 	for i, m := range s.panel {
-		if points := s.countPoints(m, s.reading.sums[i]); i == 0 || points < f.Score {
+		if points := s.countPoints(m, s.reading.sums[i], &from); i == 0 || points < f.Score {
 			f.Score, by = points, i
 		}
 	}
@@ -134,7 +126,7 @@ func (s *scanner) judge() {
 		f.Rule = ruleGood
 	}
 	f.Detail = fmt.Sprintf("sum %.1f; good mail has %.1f, spam begins at %.1f", s.reading.sums[by], s.panel[by].median, s.panel[by].start)
-	if f.Score < 0 && s.placing.IsDemoted() {
+	if f.Score < 0 && from.IsDemoted() {
 		f = sender.Withheld(f)
 	}
 	s.channel.Publish(f)
@@ -142,11 +134,11 @@ func (s *scanner) judge() {
 
 // countPoints returns one model's points for the message, by its sender's standing. A stranger gains nothing by a low
 // sum, which every new kind of spam has.
-func (s *scanner) countPoints(m *model, sum float64) float64 {
-	switch known := s.placing.Standing == sender.Familiar; {
-	case (known || s.placing.IsDemoted()) && sum <= m.median:
+func (s *scanner) countPoints(m *model, sum float64, from *sender.Placing) float64 {
+	switch known := from.Standing == sender.Familiar; {
+	case (known || from.IsDemoted()) && sum <= m.median:
 		return goodPoints
-	case known && s.placing.Introduced:
+	case known && from.Introduced:
 		return min(m.countPoints(sum, s.second), knownPoints)
 	}
 	return m.countPoints(sum, s.second)

@@ -8,8 +8,10 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/learned"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/markup"
 	"sluice/internal/filter/sender"
+	"sluice/internal/filter/tally"
 	"sluice/policy"
 	"sluice/stream/mime"
 )
@@ -219,6 +221,10 @@ func (s *scanner) complete(from *sender.Sender, checked bool) features {
 		addFact(c, authentication, "none")
 	}
 	s.channel.EachFinding(func(f policy.Finding) {
+		unless := catalog.Find(f.Rule).Unless
+		if !s.stored && (unless&tally.Unchecked != 0 || f.Module == "links" && unless&(tally.Known|tally.Reply|tally.Bulk) != 0) {
+			return // stored examples of arriving mail lack these rules
+		}
 		if !f.Local && (f.Module == "content" || f.Module == "attachment" || f.Module == "headers" || f.Module == "links") {
 			addFact(c, findingName, f.Rule)
 		}

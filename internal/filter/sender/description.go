@@ -16,5 +16,5 @@ type Description struct {
 	Phrased     float64   // the points that rules give for phrases and a lone link, which honest mail has too
 }
 
-// Described has an event when the module of package links has finished, and before those on Placed that follow it.
+// Described has an event when the module of package links has judged the message, before that of Placed.
 var Described = filter.NewTopic[Description]()

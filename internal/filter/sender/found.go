@@ -83,12 +83,7 @@ func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 			sc.spf[0] = i
 		}
 	})
-	Found.Subscribe(ch, func(found Sender) {
-		var room [1]string // a transaction has one tenant, unless its domains have none
-		placing, newTo := sc.place(found, room[:0])
-		warn(found, newTo, e, ch)
-		Placed.Publish(ch, vet(placing, ch))
-	})
+	Doubted.Subscribe(ch, func(struct{}) { sc.doubted = true })
 	return sc
 }
 
@@ -99,6 +94,7 @@ type scanner struct {
 	envelope *filter.Envelope
 	peer     netip.Addr
 	relayed  bool
+	doubted  bool
 	from     Reader
 	header   Header
 	spf      [1]filter.Identity
@@ -130,13 +126,25 @@ func IsPlaced(ch *filter.Channel) bool { return present.Wanted(ch) }
 // present has no events. The Module subscribes to it.
 var present = filter.NewTopic[struct{}]()
 
+// Finish subscribes only now, so that all other modules have heard of the sender before it is placed.
 func (s *scanner) Finish(context.Context) error {
+	Found.Subscribe(s.channel, s.publishPlacing)
 	topic := stated
 	if s.module.Alone {
 		topic = Found
 	}
 	topic.Publish(s.channel, s.identifyByHeader())
 	return nil
+}
+
+func (s *scanner) publishPlacing(found Sender) {
+	var room [1]string // a transaction has one tenant, unless its domains have none
+	placing, newTo := s.place(found, room[:0])
+	if s.doubted {
+		placing.applyDoubt()
+	}
+	warn(found, newTo, s.envelope, s.channel)
+	Placed.Publish(s.channel, placing)
 }
 
 func (s *scanner) identifyByHeader() Sender {

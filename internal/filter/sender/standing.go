@@ -14,7 +14,7 @@ import (
 type Placing struct {
 	Sender
 	Standing Standing // with the recipients' tenant
-	Doubted  bool     // he is a Stranger only because of Vetting
+	Doubted  bool     // he is a Stranger only because the message is Doubted
 	// Unreported is the standing that he would have without reports. If he is Demoted, a module sets
 	// policy.Finding.Leeway to the points that this costs him.
 	Unreported Standing
@@ -30,6 +30,19 @@ type Placing struct {
 // IsDemoted reports whether the sender would be a known one, had he not been reported.
 func (p Placing) IsDemoted() bool { return p.Unreported == Familiar && p.Standing != Familiar }
 
+// Doubted has an event during that of Found, if the site's model takes the message for spam.
+var Doubted = filter.NewTopic[struct{}]()
+
+// applyDoubt makes a stranger of a sender whom only time has made known: anybody can send harmless letters and wait.
+func (p *Placing) applyDoubt() {
+	if p.Standing != Familiar && p.Unreported != Familiar || p.Introduced {
+		return
+	}
+	if p.Unreported = Stranger; p.Standing == Familiar {
+		p.Standing, p.Doubted = Stranger, true
+	}
+}
+
 var reportRules = catalog.Export[filter.Rules](catalog.Reports)
 
 // Withheld returns the finding that stands for one in a message's favour, which it lacks only because of reports.
@@ -39,7 +52,7 @@ func Withheld(f policy.Finding) policy.Finding {
 	return w
 }
 
-// Placed has an event right after each one of Found. The Module looks the standing up once, so that
+// Placed has an event when all have had that of Found. The Module looks the standing up once, so that
 // all modules have the same answer, and none is swayed by the message's own outcome.
 var Placed = filter.NewKeptTopic[Placing]()
 

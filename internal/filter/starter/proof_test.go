@@ -30,8 +30,8 @@ func (p prover) Finish(context.Context) error {
 		from.Name, from.Other = "", p.signer
 		filter.Identities.Publish(p.channel, filter.Identity{Method: "dmarc", Result: "fail", Policy: "reject"})
 	}
-	sender.Placed.Publish(p.channel, sender.Placing{Sender: from})
 	sender.Found.Publish(p.channel, from)
+	sender.Placed.Publish(p.channel, sender.Placing{Sender: from})
 	return nil
 }
 

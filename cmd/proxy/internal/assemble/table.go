@@ -101,7 +101,7 @@ var table = []module{
 		build: always(func(*builder) filter.Entry { return filter.Entry{Module: leak.New()} }),
 		text:  "Data loss prevention (DLP) for outgoing mail (`outgoing.leak`). Set these rules under `outgoing.rules`.",
 	},
-	// Before headers and links, whose traits must have the standing of a sender when he is authenticated.
+	// It reads From for the others, and must finish before auth does.
 	{
 		name: "sender", origins: incoming | outgoing, rules: sender.Rules, build: (*builder).buildSender,
 		text: "Who sent a message, and [warnings](../policy.md#warn-of-new-and-unproven-senders) about the sender.",
