@@ -61,7 +61,7 @@ const (
 )
 
 // A Ground is what has made a sender known to one tenant. Unlike a Standing, it owes nothing to mail for other tenants
-// or from a service's other customers, and Vetting does not change it.
+// or from a service's other customers, and a model's doubt does not change it.
 type Ground uint8
 
 const (
