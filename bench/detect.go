@@ -10,15 +10,19 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/goccy/go-yaml"
 )
 
 // A detectRun is one run of the command "detect".
 type detectRun struct {
 	*env
-	folder, settings string
+	folder           string
+	settings         map[string]any
 	pods, nth, rules int
 	share            float64 // of missed spam that is reported
 	wrong            float64 // share of all mail that is reported as what it is not
+	notSpam          int     // tagged spam messages that are reported as "not spam"
 	tenant           string  // what a second tenant does
 	operator, assume bool
 	nobodyKnown      bool    // no sender becomes known during the replay
@@ -29,6 +33,7 @@ type detectRun struct {
 	seed             uint64
 	rivals           []string
 	model            modelRelay
+	modelSettings    string
 
 	earlier  []*storedMail  // is learned, and not replayed
 	learned  string         // the pod's summary of that
@@ -64,6 +69,7 @@ func detectCommand(ctx context.Context, args []string) error {
 	fs.Float64Var(&d.share, "report", 0, "share of the missed spam that its recipients report, from 0 to 1")
 	fs.BoolVar(&d.operator, "operator", false, "the operator reports, instead of the recipients")
 	fs.Float64Var(&d.wrong, "wrong", 0, "share of the delivered mail that its recipients report as what it is not, from 0 to 1")
+	fs.IntVar(&d.notSpam, "not-spam", 0, "number of early tagged spam messages that their recipients report as \"not spam\"")
 	fs.StringVar(&d.tenant, "tenant", tenantNone, "a second tenant gets copies of the good mail: none, silent, or hostile, which reports all mail as what it is not")
 	fs.BoolVar(&d.sly, "harmless-first", false, "each spammer first sends two harmless letters")
 	fs.BoolVar(&d.learn, "learn", false, "hand the earlier half of each collection to Sluice as \"sluice learn\" does, and replay the later half")
@@ -71,9 +77,9 @@ func detectCommand(ctx context.Context, args []string) error {
 	fs.BoolVar(&d.marks, "marks", false, "with --learn: the folders have SpamAssassin's fields, subject mark and wrapping")
 	fs.BoolVar(&d.nobodyKnown, "nobody-known", false, "no sender becomes known, as on a site's first days; with a language model, also print what it would get at the stored times")
 	only := fs.String("only", "", "take only the collections with these names, separated by commas")
-	unseen := fs.String("unseen", "", "further collections, separated by commas, which are replayed whole after all other mail, and which --learn leaves out")
-	fs.DurationVar(&d.pause, "pause", 250*time.Millisecond, "time for the pods to share a report and learn from it, before the next message")
-	fs.Uint64Var(&d.seed, "seed", 1, "chooses the recipients, and what they report")
+	unseen := fs.String("unseen", "", "further collections, separated by commas, which are replayed whole after all other mail, against a model that does not learn from them")
+	fs.DurationVar(&d.pause, "pause", 250*time.Millisecond, "time for several pods to share what they know, before each fit")
+	fs.Uint64Var(&d.seed, "seed", 1, "chooses the recipients, what they report, and a single pod's secret")
 	fs.BoolVar(&d.assume, "assume", true, "SPF and a message's signatures pass if the receiver noted no result for them")
 	fs.IntVar(&d.nth, "every", 1, "take only every nth message of a collection")
 	fs.IntVar(&d.rules, "rules", 0, "also print so many of the most frequent rules, in good mail and in spam")
@@ -125,6 +131,9 @@ func (d *detectRun) readMail(only, unseen []string) ([]*storedMail, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--unseen %s: %w", name, err)
 		}
+		for _, m := range one {
+			m.unseen = true
+		}
 		last = append(last, one...)
 	}
 	stored, err := readCollections(d.folder, d.nth, d.assume, only...)
@@ -139,8 +148,8 @@ func (d *detectRun) readMail(only, unseen []string) ([]*storedMail, error) {
 
 // checkFlags checks the numbers, and reads the values of --peers and --settings.
 func (d *detectRun) checkFlags(others, settings string) error {
-	if d.pods < 1 || d.nth < 1 || d.rules < 0 || !(d.share >= 0 && d.share <= 1) {
-		return errors.New("--pods and --every must be at least 1, --rules at least 0, and --report from 0 to 1")
+	if d.pods < 1 || d.nth < 1 || d.rules < 0 || d.notSpam < 0 || !(d.share >= 0 && d.share <= 1) {
+		return errors.New("--pods and --every must be at least 1, --rules and --not-spam at least 0, and --report from 0 to 1")
 	}
 	if !(d.wrong >= 0 && d.wrong <= 1) || !slices.Contains([]string{tenantNone, tenantSilent, tenantHostile}, d.tenant) {
 		return errors.New("--wrong must be from 0 to 1, and --tenant none, silent or hostile")
@@ -155,17 +164,20 @@ func (d *detectRun) checkFlags(others, settings string) error {
 			return fmt.Errorf("--peers: unknown filter %q; want %s or none", name, strings.Join(sortedKeys(rivals), ", "))
 		}
 	}
-	if d.nobodyKnown && (d.learn || d.wrong > 0 || d.sly) {
-		return errors.New("--nobody-known excludes --learn, --wrong and --harmless-first, which make senders known")
+	if d.nobodyKnown && (d.learn || d.wrong > 0 || d.notSpam > 0 || d.sly) {
+		return errors.New("--nobody-known excludes --learn, --wrong, --not-spam and --harmless-first, which make senders known")
 	}
 	if settings == "" {
 		return nil
 	}
 	text, err := os.ReadFile(settings)
-	if d.settings = string(text); d.nobodyKnown && setsLearned.Match(text) {
-		return errors.New("--nobody-known sets the key learned: remove it from --settings")
+	if err != nil {
+		return err
 	}
-	return err
+	if err := yaml.Unmarshal(text, &d.settings); err != nil {
+		return fmt.Errorf("--settings %s: %s", settings, yaml.FormatError(err, false, false))
+	}
+	return nil
 }
 
 // measure has all filters judge the messages, and returns the names of those that ran.

@@ -16,9 +16,6 @@ const (
 	labelLife = 36 * 24 * time.Hour
 )
 
-// nobodyKnownLearning is replayLearning for --nobody-known.
-var nobodyKnownLearning = fmt.Sprintf("learned: {known_after: %v, every: 100ms}", knownAfter)
-
 // A pastMemory is a sender.Memory whose time is that of a stored message.
 type pastMemory struct {
 	now    time.Time

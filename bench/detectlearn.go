@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
-	"time"
 
 	"sluice/internal/filter/learning"
 )
@@ -67,11 +66,7 @@ func (d *detectRun) teach(ctx context.Context, admin string) error {
 	}
 	d.learned = fmt.Sprintf("of %d earlier messages Sluice took %d good ones and %d of spam, and left out %d as misfiled; the score counts: %t; it tags alone: %t",
 		len(d.earlier), s.Taken.Good, s.Taken.Spam, s.LeftOut.Misfiled, s.Counts, s.TagsAlone)
-	select { // the other pods fit their models
-	case <-ctx.Done():
-	case <-time.After(4 * d.pause):
-	}
-	return ctx.Err()
+	return nil
 }
 
 // addMarks returns a message as SpamAssassin passes it on. Junk gets a mark in its subject and, if wrapped is set, a

@@ -29,6 +29,7 @@ type storedMail struct {
 	origin    origin
 	arrived   time.Time // zero if the message has no readable date
 	recipient string    // as stored; "" if unknown
+	unseen    bool      // nothing is learned from it
 }
 
 // A field is a header field as it was written, with its folding but without the last CRLF.

@@ -17,8 +17,6 @@ import (
 	"time"
 
 	"github.com/emersion/go-smtp"
-
-	"sluice/internal/cluster/pace"
 )
 
 // A verdict is what a filter did with a message.
@@ -47,6 +45,7 @@ type trial struct {
 	id       string // Sluice's
 	annoys   bool   // whether its recipient reports it, if it is spam and reaches the inbox
 	misleads bool   // whether he reports it as what it is not, if it is delivered
+	tempts   bool   // whether he would report it as "not spam", if it is tagged spam
 }
 
 // replayUsers is how many mailboxes the messages are dealt to: 20, so that reports of one campaign
@@ -113,21 +112,17 @@ func (d *detectRun) replay(ctx context.Context, trials []*trial) error {
 	if err != nil {
 		return err
 	}
-	c := podConfig{Server: server, DNS: names.address, Proxied: true, Defaults: true, Extra: d.settings}
+	c := podConfig{Server: server, DNS: names.address, Proxied: true, Defaults: true}
 	if d.tenant != tenantNone {
 		c.Tenant = otherTenant
 	}
-	if d.nobodyKnown {
-		c.Extra += "\n" + nobodyKnownLearning
-	} else if !setsLearned.MatchString(d.settings) {
-		c.Extra += "\n" + replayLearning
-	}
 	if d.model.isOn() {
-		line, err := d.model.start(ctx)
-		if err != nil {
+		if d.modelSettings, err = d.model.start(ctx); err != nil {
 			return err
 		}
-		c.Extra += "\n" + line
+	}
+	if c.Extra, err = d.makeSettings(0, d.nobodyKnown); err != nil {
+		return err
 	}
 	if _, err := d.sluice(ctx); err != nil {
 		return err
@@ -142,12 +137,17 @@ func (d *detectRun) replay(ctx context.Context, trials []*trial) error {
 			return fmt.Errorf("learn: %w", err)
 		}
 	}
-	s := &stage{pods: pods, box: &box, turn: -1, written: map[string]bool{}}
+	s := &stage{pods: pods, box: &box, turn: -1, written: map[string]bool{}, notSpam: d.notSpam}
 	said := time.Time{}
 	for i, t := range trials {
 		if time.Since(said) > 10*time.Second {
 			d.say("Sluice: %d of %d messages", i, len(trials))
 			said = time.Now()
+		}
+		if isFitDue(trials, i) {
+			if err := d.fitModels(ctx, s, d.nobodyKnown || t.unseen); err != nil {
+				return err
+			}
 		}
 		z := t.origin.zone()
 		names.zone.Store(&z)
@@ -164,11 +164,6 @@ func (d *detectRun) replay(ctx context.Context, trials []*trial) error {
 	return nil
 }
 
-// replayLearning shortens the times of learning, as years pass in minutes.
-const replayLearning = "learned: {known_after: 0s, every: 100ms}"
-
-var setsLearned = regexp.MustCompile(`(?m)^learned:`)
-
 // play sends one message, and does what its recipient, its sender and the second tenant do about it.
 func (d *detectRun) play(ctx context.Context, s *stage, t *trial) error {
 	if d.sly {
@@ -182,16 +177,16 @@ func (d *detectRun) play(ctx context.Context, s *stage, t *trial) error {
 		return err
 	}
 	t.Model = d.model.takeUse()
-	if as := t.chooseReport(); as != "" && delivered != nil {
+	if t.unseen {
+		return nil
+	}
+	if as := s.chooseReport(t); as != "" && delivered != nil {
 		by := t.to
 		if d.operator {
 			by = ""
 		}
 		if t.Reported, err = d.sendReport(ctx, s.pods[(s.turn+1)%len(s.pods)].admin, as, by, delivered); err != nil {
 			return err
-		}
-		if !pace.Sleep(ctx, d.pause) {
-			return ctx.Err()
 		}
 	}
 	return d.actAsTenant(ctx, s, t)

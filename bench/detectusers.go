@@ -25,15 +25,21 @@ func dealMistakes(trials []*trial, seed uint64, share float64) {
 	for _, t := range trials {
 		t.misleads = random.Float64() < share
 	}
+	for _, t := range trials {
+		t.tempts = random.IntN(4) == 0 // so that they are not all of the first campaign
+	}
 }
 
 // chooseReport returns how the recipient reports a message that was delivered: "spam", "ham" or "".
-func (t *trial) chooseReport() string {
+func (s *stage) chooseReport(t *trial) string {
 	switch inbox := t.Verdicts[peerSluice] == verdictInbox; {
 	case t.misleads:
 		return opposite(t.label)
 	case t.label == labelSpam && t.annoys && inbox:
 		return "spam"
+	case t.label == labelSpam && t.tempts && t.Verdicts[peerSluice] == verdictTagged && s.notSpam > 0:
+		s.notSpam--
+		return "ham"
 	}
 	return ""
 }
@@ -52,6 +58,8 @@ type stage struct {
 	box     *inbox
 	turn    int             // the pod for the next message
 	written map[string]bool // authors who have sent harmless mail
+	notSpam int             // tagged spam messages that are still to be reported as "not spam"
+	fits    int
 }
 
 func (s *stage) nextPod() *pod {

@@ -113,20 +113,12 @@ func (d *pod) launch(ctx context.Context, e *env) error {
 	if err != nil {
 		return err
 	}
-	dir, err := e.folder(d.name)
+	file, err := d.writeConfig(e)
 	if err != nil {
 		return err
 	}
-	var text strings.Builder
-	if err := podYAML.Execute(&text, d.config); err != nil {
-		return err
-	}
-	file := filepath.Join(dir, "sluice.yaml")
-	if err := os.WriteFile(file, []byte(text.String()), 0o644); err != nil {
-		return err
-	}
 	d.binary = binary
-	p, err := e.start(dir, d.name, append(slices.Clone(d.prefix), binary, "run", "--config", file)...)
+	p, err := e.start(filepath.Dir(file), d.name, append(slices.Clone(d.prefix), binary, "run", "--config", file)...)
 	if err != nil {
 		return err
 	}
@@ -134,6 +126,19 @@ func (d *pod) launch(ctx context.Context, e *env) error {
 	_, port, _ := net.SplitHostPort(d.config.Admin)
 	d.running = &running{process: p, address: d.config.SMTP, admin: net.JoinHostPort(host, port)}
 	return nil
+}
+
+func (d *pod) writeConfig(e *env) (file string, err error) {
+	dir, err := e.folder(d.name)
+	if err != nil {
+		return "", err
+	}
+	var text strings.Builder
+	if err := podYAML.Execute(&text, d.config); err != nil {
+		return "", err
+	}
+	file = filepath.Join(dir, "sluice.yaml")
+	return file, os.WriteFile(file, []byte(text.String()), 0o644)
 }
 
 // end sends a signal and waits until the process has ended.

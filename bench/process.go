@@ -131,6 +131,7 @@ func (p *process) waitAccepting(ctx context.Context, address string) error {
 type procStat struct {
 	pid, parent, group int
 	zombie             bool          // ended, but not reaped
+	busy               bool          // it runs, or waits for a processor or a disk
 	cpu                time.Duration // of the process and its reaped children
 }
 
@@ -152,7 +153,7 @@ func parseStat(line string) (procStat, error) {
 			return procStat{}, fmt.Errorf("stat line: %w", err)
 		}
 	}
-	return procStat{n[0], n[1], n[2], f[0] == "Z", time.Duration(n[3]+n[4]+n[5]+n[6]) * clockTick}, nil
+	return procStat{n[0], n[1], n[2], f[0] == "Z", f[0] == "R" || f[0] == "D", time.Duration(n[3]+n[4]+n[5]+n[6]) * clockTick}, nil
 }
 
 // family returns the process root, the members of its process group, and the descendants of all
@@ -177,8 +178,10 @@ func family(all []procStat, root int) []procStat {
 }
 
 // processes returns all processes of the machine. It omits those that end while it reads.
-func processes() ([]procStat, error) {
-	files, err := filepath.Glob("/proc/[0-9]*/stat")
+func processes() ([]procStat, error) { return readStats("/proc/[0-9]*/stat") }
+
+func readStats(pattern string) ([]procStat, error) {
+	files, err := filepath.Glob(pattern)
 	if err != nil {
 		return nil, err
 	}
