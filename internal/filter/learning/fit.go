@@ -18,6 +18,8 @@ const (
 	leastExamples = 30
 	// leastForSure is the number of the site's good examples with which a model may tag alone: 100.
 	leastForSure = 100
+	// mostSlips is the number of senders whose "not spam" a model may contradict without failing its test: 5.
+	mostSlips = 5
 	// Points start at startMargin above the sums of unfamiliar good mail, and never below leastStart.
 	startMargin, leastStart = 0.8, 2
 )
@@ -31,6 +33,7 @@ type model struct {
 	good, spam           int // examples
 	goodAbove, spamAbove int // those of them that get strangerPoints, when their sender is left out
 	spamSure             int // those that reach sure
+	slips                int // those of goodAbove that may be wrong clicks
 
 	dissenters []uint64 // tenants whose reports it contradicts far more than other examples
 	leftOut    []uint64 // tenants who have not taught it, and whose mail it must not score
@@ -50,8 +53,10 @@ func (m *model) counts() bool { return m.weights != nil && m.findsSpam() && m.sp
 
 func (m *model) findsSpam() bool { return 4*m.spamAbove >= m.spam }
 
-// sparesGood allows 5 % and one, as some good examples are spam that nobody has reported.
-func (m *model) sparesGood() bool { return 20*(m.goodAbove-1) <= m.good }
+func (m *model) sparesGood() bool { return m.goodAbove <= m.countAllowed() }
+
+// countAllowed returns the most for goodAbove: 5 % and one, as some good examples are spam that nobody has reported, and the slips.
+func (m *model) countAllowed() int { return m.good/20 + 1 + m.slips }
 
 // tagsAlone reports whether the model may tag a stranger's mail against which no other rule has points. It must be sure
 // of a tenth of its spam, or that sum is too far out to be of use.
@@ -65,7 +70,7 @@ func (m *model) describeLack() string {
 	case !m.findsSpam():
 		return fmt.Sprintf("It recognises %d of its %d examples of spam, and needs a quarter.", m.spamAbove, m.spam)
 	case !m.sparesGood():
-		return fmt.Sprintf("It takes %d of its %d good examples for spam, and may take %d.", m.goodAbove, m.good, m.good/20+1)
+		return fmt.Sprintf("It takes %d of its %d good examples for spam, and may take %d.", m.goodAbove, m.good, m.countAllowed())
 	}
 	return ""
 }
@@ -79,7 +84,6 @@ func fit(ctx context.Context, bg backgroundFunc, good, spam []*example) *model {
 	all := slices.Concat(good, spam)
 	sortByID(all)
 	m.weights = new(weights)
-	var sums [2][]float64 // of good mail and of spam
 	var unfamiliar []float64
 	taught := slices.Concat(all, listGoodForms(all), bg().whole, listGoodForms(bg().whole), bg().others)
 	w, heard := new(weights), hearing{reports: map[uint64]dispute{}}
@@ -92,7 +96,6 @@ func fit(ctx context.Context, bg backgroundFunc, good, spam []*example) *model {
 		for i, x := range all {
 			if yieldNowAndThen(i); x.Sender%folds == fold {
 				sum := w.sum(&x.features)
-				sums[btoi(x.Spam)] = append(sums[btoi(x.Spam)], sum)
 				heard.add(x, sum)
 				m.tests = append(m.tests, test{x, sum})
 			}
@@ -108,7 +111,7 @@ func fit(ctx context.Context, bg backgroundFunc, good, spam []*example) *model {
 			}
 		}
 	}
-	m.calibrate(sums[0], sums[1], unfamiliar)
+	m.calibrate(unfamiliar)
 	m.dissenters = heard.listDissenters()
 	return m
 }
@@ -124,24 +127,69 @@ func leaveOutFold(all []*example, fold uint64) []*example {
 
 // calibrate finds where points start, from sums by models that have not seen the example's sender. The site's good mail
 // cannot show how kinds fare that it lacks, so the worst tenth of the background's whole messages stands for those.
-func (m *model) calibrate(good, spam, unfamiliar []float64) {
-	slices.Sort(good)
+func (m *model) calibrate(unfamiliar []float64) {
 	slices.Sort(unfamiliar)
 	worst, mean := unfamiliar[len(unfamiliar)*9/10:], 0.0
 	for _, sum := range worst {
 		mean += sum / float64(len(worst))
 	}
-	exceededBy := func(thousandths int) float64 { return good[len(good)-1-len(good)*thousandths/1000] }
-	m.median, m.start, m.sure = exceededBy(500), max(leastStart, mean+startMargin, exceededBy(250)), math.Inf(1)
+	vouched := findVouched(m.tests)
+	good := sampleGood(m.tests, vouched, leastForModel)
+	m.median, m.start, m.sure = good.exceededBy(500), max(leastStart, mean+startMargin, good.exceededBy(250)), math.Inf(1)
 	edge := m.start + strangerPoints
-	if len(good) >= leastForSure {
-		m.sure = max(edge, math.Nextafter(exceededBy(5), math.Inf(1)))
+	if m.good >= leastForSure {
+		m.sure = max(edge, math.Nextafter(sampleGood(m.tests, vouched, leastForSure).exceededBy(5), math.Inf(1)))
 	}
-	for _, sum := range good {
-		m.goodAbove += btoi(sum >= edge)
-	}
-	for _, sum := range spam {
-		m.spamAbove += btoi(sum >= edge)
-		m.spamSure += btoi(sum >= m.sure)
+	slipped := map[uint64]bool{}
+	for _, t := range m.tests {
+		switch {
+		case t.sum < edge:
+		case t.Spam:
+			m.spamAbove++
+			m.spamSure += btoi(t.sum >= m.sure)
+		default:
+			m.goodAbove++
+			if vouched[t.Sender] && (slipped[t.Sender] || len(slipped) < mostSlips) {
+				slipped[t.Sender] = true
+				m.slips++
+			}
+		}
 	}
 }
+
+// findVouched returns the senders of whom somebody has reported a message as "not spam". That also makes good examples of
+// their other mail.
+func findVouched(tests []test) map[uint64]bool {
+	vouched := map[uint64]bool{}
+	for _, t := range tests {
+		if !t.Spam && t.isReported() {
+			vouched[t.Sender] = true
+		}
+	}
+	return vouched
+}
+
+// sampleGood returns the sums that set a model's scale. People report only what was stopped, so vouched senders are no fair
+// sample of good mail. They count only if the others have fewer than least examples.
+func sampleGood(tests []test, vouched map[uint64]bool, least int) sortedSums {
+	var fair, others sortedSums
+	for _, t := range tests {
+		switch {
+		case t.Spam:
+		case vouched[t.Sender]:
+			others = append(others, t.sum)
+		default:
+			fair = append(fair, t.sum)
+		}
+	}
+	if len(fair) < least {
+		fair = append(fair, others...)
+	}
+	slices.Sort(fair)
+	return fair
+}
+
+type sortedSums []float64
+
+// exceededBy returns the sum that so many thousandths of s exceed.
+func (s sortedSums) exceededBy(thousandths int) float64 { return s[len(s)-1-len(s)*thousandths/1000] }
