@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"sluice/internal/testkit/smtptest"
@@ -65,5 +66,51 @@ func TestUnseenMailComesLastAndIsNotLearned(t *testing.T) {
 	}
 	if _, err := d.readMail(nil, []string{"recipes"}); !errors.Is(err, errNoMessages) {
 		t.Errorf("a wrong name: %v", err)
+	}
+}
+
+// The unseen mail reads like the reported spam, so each message has the points of the last fit.
+func TestUnseenMailMeetsOneModel(t *testing.T) {
+	smtptest.Slow(t)
+	dir := t.TempDir()
+	const offer = "Unlock your voucher for gadgets, hurry!"
+	for _, c := range []struct {
+		folder, text      string
+		messages, senders int
+	}{{"good/site", "Here are the minutes of our meeting.", 24, 8}, {"spam/site", offer, 20, 20}, {"good/shop", offer, 2 * fitEvery, 1}} {
+		for i := range c.messages {
+			path := filepath.Join(dir, c.folder, fmt.Sprint(i))
+			message := fmt.Appendf(nil, "From: bo@%s%d.test\nTo: ann@box.test\nSubject: A note\nMessage-ID: <%d@x.test>\nDate: 1 Mar 2000 10:00:00 +0000\n\n%s %[3]d\n",
+				strings.ReplaceAll(c.folder, "/", ""), i%c.senders, i, c.text)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, message, 0o644)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if err := detectCommand(t.Context(), []string{"--folder", dir, "--out", dir, "--sluice", *builtSluice, "--peers", "none", "--report", "1", "--unseen", "shop"}); err != nil {
+		t.Fatal(err)
+	}
+	var got struct{ Figures detectFigures }
+	if text, err := os.ReadFile(filepath.Join(dir, "detect.json")); err != nil || json.Unmarshal(text, &got) != nil {
+		t.Fatalf("%v: %s", err, text)
+	}
+	for _, m := range got.Figures.Messages[44:] {
+		if m.Points["learned.score"] != 5 {
+			t.Fatalf("%s: %v", m.File, m.Points)
+		}
+	}
+}
+
+func TestFitsHaveFixedPlaces(t *testing.T) {
+	var trials []*trial
+	var places []int
+	for i := range 200 {
+		trials = append(trials, &trial{Reported: i == 7, storedMail: &storedMail{unseen: i >= 70}})
+		if isFitDue(trials, i) {
+			places = append(places, i)
+		}
+	}
+	if want := []int{0, 8, 50, 70}; !slices.Equal(places, want) {
+		t.Errorf("fits before the messages %v, want %v", places, want)
 	}
 }
