@@ -35,10 +35,7 @@ func makeBackground(ctx context.Context, stored []*storedMail) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	r, err := newFeatureReader()
-	if err != nil {
-		return "", err
-	}
+	r := featureReader{learning.New(learning.Config{Log: slog.New(slog.DiscardHandler)}, learning.Settings{})}
 	written, err := r.readWritten(ctx, os.DirFS(filepath.Join(root, backgroundFolder, "examples")))
 	if err != nil {
 		return "", err
@@ -52,10 +49,11 @@ func makeBackground(ctx context.Context, stored []*storedMail) (string, error) {
 		if m.origin.spf == "pass" {
 			proven = append(proven, domainOf(m.origin.from))
 		}
-		public = append(public, r.read(ctx, m.render(backgroundTime, "user@y.test"), proven...))
-	}
-	if err := ctx.Err(); err != nil {
-		return "", err
+		one, err := r.read(ctx, m.render(backgroundTime, "user@y.test"), m.origin.from, proven...)
+		if err != nil {
+			return "", err
+		}
+		public = append(public, one)
 	}
 	return background.Make(written, public)
 }
@@ -64,32 +62,27 @@ func makeBackground(ctx context.Context, stored []*storedMail) (string, error) {
 var backgroundTime = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
 
 // A featureReader reads messages as "sluice learn" does.
-type featureReader struct {
-	sampler learning.Sampler
-	chain   *filter.Chain
-}
+type featureReader struct{ learner *learning.Learner }
 
-func newFeatureReader() (r *featureReader, err error) {
-	learner := learning.New(learning.Config{Log: slog.New(slog.DiscardHandler)}, learning.Settings{})
-	r = &featureReader{sampler: learning.Sampler{Learner: learner, Traced: true}}
-	r.chain, err = filter.New(filter.Entry{Module: filter.Content{}}, filter.Entry{Module: attachment.Module{}},
-		filter.Entry{Module: headers.Module{Now: func() time.Time { return backgroundTime }}}, filter.Entry{Module: links.Module{}},
-		sender.Module{Alone: true}.Entry(), filter.Entry{Module: &r.sampler})
-	return r, err
-}
-
-// read returns the features of a message that some domains authenticate.
-func (r *featureReader) read(ctx context.Context, message []byte, proven ...string) background.Mail {
+// read returns the features of a message from an envelope sender, which some domains authenticate.
+func (r *featureReader) read(ctx context.Context, message []byte, from string, proven ...string) (background.Mail, error) {
 	author := readAuthor(message)
 	m := background.Mail{Sender: sender.NameOf(author, nil)}
-	r.sampler.Unhashed, r.sampler.Proven, r.sampler.Other = &m, "", ""
+	s := &learning.Sampler{Learner: r.learner, Traced: true, Unhashed: &m}
 	for _, domain := range proven {
-		if r.sampler.Other = domain; registeredDomain(domain) == registeredDomain(domainOf(author)) {
-			r.sampler.Proven = m.Sender
+		s.Noted = append(s.Noted, filter.Identity{Method: "dkim", Domain: domain, Authenticates: true})
+		if s.Other = domain; registeredDomain(domain) == registeredDomain(domainOf(author)) {
+			s.Proven = m.Sender
 		}
 	}
-	passMessage(ctx, r.chain, message)
-	return m
+	chain, err := filter.New(filter.Entry{Module: filter.Content{}}, filter.Entry{Module: attachment.Module{}},
+		filter.Entry{Module: headers.Module{Authenticates: true, Now: func() time.Time { return backgroundTime }}},
+		filter.Entry{Module: links.Module{Authenticates: true}}, s.SenderEntry(), filter.Entry{Module: s})
+	if err != nil {
+		return m, err
+	}
+	passMessage(context.WithoutCancel(ctx), chain, from, message)
+	return m, ctx.Err()
 }
 
 func readAuthor(message []byte) string {
@@ -114,8 +107,12 @@ func (r *featureReader) readWritten(ctx context.Context, folder fs.FS) (all []ba
 		}
 		for _, m := range everyday.Parse(name, string(text), backgroundTime) {
 			content := []byte(m.Content)
-			proven := map[everyday.Proof][]string{everyday.Signed: {domainOf(readAuthor(content))}, everyday.BySPF: {domainOf(m.Sender)}}
-			all = append(all, r.read(ctx, content, proven[m.Proof]...))
+			proven := map[everyday.Proof][]string{everyday.Signed: {domainOf(readAuthor(content)), domainOf(m.Sender)}, everyday.BySPF: {domainOf(m.Sender)}}
+			one, err := r.read(ctx, content, m.Sender, proven[m.Proof]...)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, one)
 		}
 	}
 	return all, nil

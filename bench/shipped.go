@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"sluice/filter"
+	"sluice/stream/wire"
 )
 
 // A shippedFile is a part of the program that is made from public mail and written examples.
@@ -96,11 +97,12 @@ func (d *detectRun) forgetReplayed(ctx context.Context, f shippedFile, trials []
 	return note, os.WriteFile(d.binary, program, 0o755)
 }
 
-// passMessage passes a message without an envelope to the modules of a chain.
-func passMessage(ctx context.Context, chain *filter.Chain, message []byte) {
+// passMessage passes a message without recipients to the modules of a chain.
+func passMessage(ctx context.Context, chain *filter.Chain, from string, message []byte) {
+	path, _ := wire.ParsePath(from) // an error leaves the null path
 	visit := chain.Visit()
 	defer visit.Close()
-	run := visit.Begin(ctx, filter.Envelope{Size: -1})
+	run := visit.Begin(ctx, filter.Envelope{From: path, Size: -1})
 	defer run.Close()
 	run.Open(nil)
 	run.Write(message)

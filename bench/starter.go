@@ -44,7 +44,7 @@ func fitStarter(ctx context.Context, stored []*storedMail) (string, error) {
 	}
 	for _, m := range stored {
 		text = nil
-		passMessage(ctx, chain, m.render(m.arrived, "user@y.test"))
+		passMessage(ctx, chain, "", m.render(m.arrived, "user@y.test"))
 		examples = append(examples, starter.Example{Text: text, Spam: m.label == labelSpam, Sender: sender.NameOf(lastAddress(m.header.first("from")), nil)})
 	}
 	return starter.Fit(examples), ctx.Err()

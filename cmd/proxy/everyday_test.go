@@ -49,7 +49,7 @@ func startEverydaySite(t *testing.T, extra string) *everydaySite {
 var everydayKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 
 // send sends a message from a host that has never sent before. It returns the header that the server got, or "".
-func (s *everydaySite) send(m everyday.Message) string {
+func (s *everydaySite) send(m everyday.Message, moreRecords ...string) string {
 	t := s.t
 	s.sent++
 	_, domain, _ := strings.Cut(m.Sender, "@")
@@ -75,7 +75,7 @@ func (s *everydaySite) send(m everyday.Message) string {
 		m.Content = signed.String()
 		records = append(records, fmt.Sprintf(`s._domainkey.%s. 0 TXT "v=DKIM1; k=ed25519; p=%s"`, author, base64.StdEncoding.EncodeToString(everydayKey[ed25519.SeedSize:])))
 	}
-	s.names.Set(t, records...)
+	s.names.Set(t, append(records, moreRecords...)...)
 	c := smtptest.Dial(t, s.mail)
 	defer c.Quit()
 	c.Write("PROXY TCP4 " + ip + " 127.0.0.1 40000 25\r\n")

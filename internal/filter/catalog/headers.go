@@ -85,6 +85,6 @@ var Headers = Table{
 		Text: "The message is from a freemail address, and replies go to another one."},
 	{Name: "headers.blind_reply", Score: 2.2, Cap: tally.Signs, Unless: tally.Posted | tally.Bulk, Reason: replyElsewhere,
 		Text: "The message shows no recipient, and replies go to another domain than the one in From, which is no freemail domain."},
-	{Name: "headers.subject_to", Score: 3, Cap: tally.Signs, Unless: tally.Bulk | tally.OwnNotice | tally.Invitation, Reason: calledByAddress,
+	{Name: "headers.subject_to", Score: 3, Cap: tally.Signs, Unless: tally.Bulk | tally.OwnNotice | tally.Invitation, Reason: calledByAddress, Flags: AboutRecipient,
 		Text: "The subject or the name in From contains the recipient's address."},
 }

@@ -37,7 +37,7 @@ var Links = Table{
 	{Name: "links.elsewhere", Score: 1.6, Cap: tally.Layout, Unless: tally.Bulk | tally.Calendar, Reason: foreignLinks, Gravity: Slight,
 		Text: "No link in an HTML part leads to the sender's site."},
 	{Name: "links.recipient", Score: 1, Cap: tally.Signs, Unless: tally.Notice | tally.Invitation, Reason: trackingLink, Text: "A link contains the recipient's address.",
-		Note: "Is not looked for if the reader can unsubscribe."},
+		Flags: AboutRecipient, Note: "Is not looked for if the reader can unsubscribe."},
 	{Name: "links.hidden_text", Score: 4.5, Cap: tally.Signs, Reason: hiddenText,
 		Text: "An HTML part with at most 5 links hides 400 letters or more with CSS, or has little text in its first 2 MiB.",
 		Note: "A copy of its shown text does not count."},

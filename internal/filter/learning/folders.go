@@ -179,6 +179,7 @@ func (n *Lesson) addReceived(ctx context.Context, kind Kind, name string, m *sto
 		return
 	}
 	s := &Sampler{Learner: n.learner, Sites: n.Sites, Traced: len(m.arrival.Identities) > 0, Proven: from.Name, Other: from.Other}
+	s.Noted, s.Envelope = m.arrival.Identities, m.arrival.Envelope
 	n.message = m.appendUnmarked(n.message[:0], n.SubjectMark)
 	if n.Pass(ctx, s, n.message, cmp.Or(at, time.Now())); s.Sample == nil {
 		n.summary.LeftOut.Unreadable++

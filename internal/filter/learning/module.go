@@ -229,7 +229,7 @@ type Sample struct {
 }
 
 // A Sampler is a module that reads a reported message as Module would have. The chain needs the
-// modules for content before it, and a sender.Module that is Alone.
+// modules for content before it, with Authenticates if the message is Traced, and its SenderEntry.
 type Sampler struct {
 	Learner *Learner
 	Sites   *sites.List
@@ -237,6 +237,8 @@ type Sampler struct {
 	// Other of its sender.Sender.
 	Traced        bool
 	Proven, Other string
+	// Noted has the results of authentication, if more is known of them than those names.
+	Noted []filter.Identity
 	// Envelope is that with which to pass the message, as far as it is known.
 	Envelope filter.Envelope
 
@@ -245,6 +247,16 @@ type Sampler struct {
 }
 
 func (*Sampler) Name() string { return moduleName }
+
+// SenderEntry returns the module that stands in for authentication, so that the rules find what they did when the
+// message arrived.
+func (m *Sampler) SenderEntry() filter.Entry {
+	noted := m.Noted
+	if name := cmp.Or(m.Proven, m.Other); noted == nil && name != "" {
+		noted = []filter.Identity{{Method: "dkim", Domain: name[strings.LastIndexByte(name, '@')+1:], Authenticates: true}}
+	}
+	return sender.Module{Alone: true, Noted: noted, Sites: m.Sites}.Entry()
+}
 
 func (m *Sampler) Open(_ *filter.Session, _ *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	k := m.Learner.key

@@ -11,7 +11,6 @@ import (
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/markup"
 	"sluice/internal/filter/sender"
-	"sluice/internal/filter/tally"
 	"sluice/policy"
 	"sluice/stream/mime"
 )
@@ -221,15 +220,17 @@ func (s *scanner) complete(from *sender.Sender, checked bool) features {
 		addFact(c, authentication, "none")
 	}
 	s.channel.EachFinding(func(f policy.Finding) {
-		unless := catalog.Find(f.Rule).Unless
-		if !s.stored && (unless&tally.Unchecked != 0 || f.Module == "links" && unless&(tally.Known|tally.Reply|tally.Bulk) != 0) {
-			return // stored examples of arriving mail lack these rules
-		}
-		if !f.Local && (f.Module == "content" || f.Module == "attachment" || f.Module == "headers" || f.Module == "links") {
+		if isFeature(f) {
 			addFact(c, findingName, f.Rule)
 		}
 	})
 	return c.features()
+}
+
+// isFeature reports whether a finding is the same for all recipients, and in the message's file.
+func isFeature(f policy.Finding) bool {
+	ofContent := f.Module == "content" || f.Module == "attachment" || f.Module == "headers" || f.Module == "links"
+	return ofContent && !f.Local && !catalog.Find(f.Rule).Has(catalog.AboutRecipient)
 }
 
 func (s *scanner) Close() {

@@ -59,6 +59,8 @@ type Module struct {
 	Exempt []netip.Prefix // relays that are trusted
 	// Alone reports that no other module publishes on Found, so that this one must.
 	Alone bool
+	// Noted is what had authenticated a stored message when it came. It needs Alone.
+	Noted []filter.Identity
 	Known *Known      // nil: nobody is known
 	Sites *sites.List // nil: sites.Default
 }
@@ -133,6 +135,9 @@ func (s *scanner) Finish(context.Context) error {
 	if s.module.Alone {
 		topic = Found
 	}
+	for _, i := range s.module.Noted {
+		filter.Identities.Publish(s.channel, i)
+	}
 	topic.Publish(s.channel, s.identifyByHeader())
 	return nil
 }
@@ -148,7 +153,7 @@ func (s *scanner) publishPlacing(found Sender) {
 }
 
 func (s *scanner) identifyByHeader() Sender {
-	return Identify(Facts{Read: &s.from.From, Client: Client(s.peer, s.module.Exempt, s.received)})
+	return Identify(Facts{Read: &s.from.From, Identities: s.module.Noted, Sites: s.module.Sites, Client: Client(s.peer, s.module.Exempt, s.received)})
 }
 
 // IsReady returns false if the scanner publishes on Found, which must follow the Finish of those that read content.

@@ -9,7 +9,6 @@
 package starter
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -48,8 +47,6 @@ const (
 type Module struct {
 	// Skips reports whether a message is not scored. It may be nil.
 	Skips func(*filter.Session, *filter.Envelope) bool
-	// Proven is the sender's Name, for a stored message that no module authenticates again. It may be empty.
-	Proven string
 }
 
 var _ filter.ContentModule = Module{}
@@ -64,7 +61,7 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 		return nil
 	}
 	s := scanners.Get().(*scanner)
-	s.channel, s.envelope, s.proven = ch, e, m.Proven
+	s.channel, s.envelope = ch, e
 	s.excerpt.open(ch)
 	sender.Described.Subscribe(ch, s.describe)
 	sender.Placed.Subscribe(ch, s.judge)
@@ -81,7 +78,6 @@ type judging struct {
 	channel   *filter.Channel
 	envelope  *filter.Envelope
 	described sender.Description
-	proven    string // Module.Proven
 	opinion
 }
 
@@ -97,7 +93,6 @@ func (s *scanner) Finish(context.Context) error {
 
 // judge publishes the message's finding.
 func (s *scanner) judge(from sender.Placing) {
-	from.Name = cmp.Or(from.Name, s.proven)
 	excuse := ""
 	if s.points > 0 {
 		s.points = min(s.points, leastPoints+s.sum-leastSum-s.described.Phrased) // the sum has those words too

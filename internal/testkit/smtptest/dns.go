@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/miekg/dns"
 )
@@ -20,6 +21,7 @@ import (
 // means all names:
 //
 //	y.test. silent       no response
+//	y.test. late         responses come after those for other names
 //	y.test. SERVFAIL     this or another response code
 //	y.test. cut          responses over UDP are truncated
 //	y.test. guessed      forged responses arrive before the right one
@@ -119,6 +121,8 @@ func (d *DNS) serve(w dns.ResponseWriter, query *dns.Msg) {
 	switch {
 	case behaviour == "silent":
 		return
+	case behaviour == "late":
+		time.Sleep(100 * time.Millisecond)
 	case isCode:
 		m = new(dns.Msg).SetRcode(query, code)
 	case behaviour == "cut" && w.RemoteAddr().Network() == "udp":

@@ -119,9 +119,9 @@ func (t *teacher) passToSampler(ctx context.Context, s *learning.Sampler, messag
 	conf := t.site.Config()
 	modules, err := filter.New(
 		filter.Entry{Module: t.modules.contentModule(conf)}, filter.Entry{Module: attachment.Module{}},
-		filter.Entry{Module: headers.Module{Sites: conf.KnownSites, Now: func() time.Time { return at }}},
-		filter.Entry{Module: links.Module{Sites: conf.KnownSites}},
-		sender.Module{Alone: true}.Entry(), starter.Module{Proven: s.Proven}.Entry(), filter.Entry{Module: s},
+		filter.Entry{Module: headers.Module{Sites: conf.KnownSites, Authenticates: s.Traced, Now: func() time.Time { return at }}},
+		filter.Entry{Module: links.Module{Sites: conf.KnownSites, Authenticates: s.Traced}},
+		s.SenderEntry(), starter.Module{}.Entry(), filter.Entry{Module: s},
 	)
 	if err != nil {
 		t.log.Error("a report is not learned from", "error", err)
