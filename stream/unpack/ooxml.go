@@ -157,7 +157,7 @@ func (p *xmlPart) element(tag []byte) bool {
 		if bytes.Contains(bytes.ToLower(xmlAttr(tag, "ContentType")), []byte("macrosheet")) {
 			p.out.note(RuleMacro, Middle, "excel4")
 		}
-	case "ocx", "control":
+	case "ocx": // each has such a part; the element "control" also stands for the buttons of forms
 		p.out.note(RuleObject, Middle, "activex")
 	case "macrosheet":
 		p.out.note(RuleMacro, Middle, "excel4")

@@ -59,6 +59,7 @@ func TestPDF(t *testing.T) {
 	}{
 		{"plain", []string{pdfRoot, "<< /Type /Pages /Kids [] /Count 0 >>"}, "", ""},
 		{"script", []string{"<< /S /JavaScript /JS (app.alert\\(1\\)) >>"}, "pdf.script", ""},
+		{"empty list of scripts", []string{"<< /Names << /JavaScript << /Names [] >> >> >>"}, "", ""},
 		{"script escaped", []string{"<< /S /#4Aava#53cript /J#53 (app.alert(1)) >>"}, "pdf.script", ""},
 		{"launch", []string{"<< /OpenAction << /S /Launch /F (cmd.exe) >> >>"}, "pdf.action pdf.launch", ""},
 		{"link to an annex", []string{"<< /A << /S /Launch /F (annex 2.pdf) >> >>"}, "pdf.link", ""},

@@ -200,10 +200,10 @@ func (p *pdf) addID(id []byte) {
 	}
 }
 
-// noteName notes what a name such as /JavaScript says about the file, wherever it is.
+// noteName notes what a name such as /JS says about the file, wherever it is.
 func (p *pdf) noteName(name []byte) {
 	switch string(name) {
-	case "JS", "JavaScript":
+	case "JS": // QUIRK: Google's exports have an empty list named /JavaScript
 		p.out.note(RulePDFScript, Middle, "")
 	case "OpenAction", "AA":
 		p.out.note(RulePDFAction, Low, "")
