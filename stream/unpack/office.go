@@ -2,6 +2,7 @@ package unpack
 
 import (
 	"bytes"
+	"cmp"
 	"strings"
 )
 
@@ -144,10 +145,12 @@ func (o *office) survey() {
 			if o.modules[n.parent] == nil {
 				o.modules[n.parent] = []vbaModule{}
 			}
-		case "encryptedpackage", "encryptedsummary":
+		case "encryptedpackage":
 			if !o.unlock(n) {
-				o.note(RuleEncryptedDoc, Middle, "")
+				o.note(RuleEncryptedDoc, Middle, "package")
 			}
+		case "encryptedsummary":
+			o.note(RuleEncryptedDoc, Middle, "")
 		case "\x01ole10native":
 			o.note(RuleObject, Middle, "package")
 		case "equation native":
@@ -197,7 +200,7 @@ func (o *office) stream(i int) bool {
 		// The token of an encrypted presentation ([MS-PPT] section 2.3.2).
 		o.read(n, 64, func(b []byte) {
 			if le32(b, 12) == 0xF3D1C4DF {
-				o.note(RuleEncryptedDoc, Middle, "")
+				o.note(RuleEncryptedDoc, Middle, "ppt")
 			}
 		})
 	}
@@ -298,8 +301,8 @@ func linksProgram(body []byte) bool {
 }
 
 // autoName reports whether a Lbl record ([MS-XLS] section 2.4.150) names a
-// macro that runs by itself: built-in Auto_Open (1) or Auto_Close (2), or a
-// name that contains one of these.
+// macro that runs by itself: built-in Auto_Open (1), Auto_Close (2),
+// Auto_Activate (10) or Auto_Deactivate (11), or a name that contains one of these.
 func autoName(body []byte) bool {
 	const builtin = 0x20
 	if len(body) <= 15 {
@@ -307,7 +310,8 @@ func autoName(body []byte) bool {
 	}
 	name := body[14:]
 	if le16(body, 0)&builtin != 0 {
-		return name[0] == 1 || name[0] == 2 || name[0] == 0 && (name[1] == 1 || name[1] == 2)
+		code := cmp.Or(name[0], name[1])
+		return code == 1 || code == 2 || code == 10 || code == 11
 	}
 	return runsAlone(bytes.ReplaceAll(name, []byte{0}, nil))
 }
@@ -316,7 +320,7 @@ func autoName(body []byte) bool {
 func runsAlone(name []byte) bool {
 	name = bytes.ToLower(name)
 	return bytes.Contains(name, []byte("auto_open")) || bytes.Contains(name, []byte("auto_close")) ||
-		bytes.Contains(name, []byte("auto_activate"))
+		bytes.Contains(name, []byte("auto_activate")) || bytes.Contains(name, []byte("auto_deactivate"))
 }
 
 // word emits the addresses in the main stream of Word 97 ([MS-DOC] section

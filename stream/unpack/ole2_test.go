@@ -75,7 +75,11 @@ func TestOLE2(t *testing.T) {
 		// U+0103 and U+0301 are letters.
 		{"other workbook, wide", []cfbFile{{path: "Workbook", data: biff(0x1AE, "\x01\x00\x05\x00\x01\x01\x00a\x00\x03\x01\x01\x03.\x00")}}, []string{"type.kind:xls"}},
 		{"encrypted", []cfbFile{{path: "EncryptedPackage", data: word}, {path: "EncryptionInfo", data: word[:100]}},
-			[]string{"type.kind:encrypted", "encrypted.document"}},
+			[]string{"type.kind:encrypted", "encrypted.document:package"}},
+		{"encrypted slides", []cfbFile{{path: "Current User", data: append(make([]byte, 12), "\xDF\xC4\xD1\xF3"...)}},
+			[]string{"type.kind:ole2", "encrypted.document:ppt"}},
+		{"encrypted excel with macros", append(vbaFiles("", auto), cfbFile{path: "Workbook", data: biff(0x2F, "\x01\x00\x01\x00")}),
+			[]string{"type.kind:xls", "office.macro", "encrypted.document", "office.autorun", "office.calls"}},
 		{"word DDE", []cfbFile{{path: "WordDocument", data: append(make([]byte, 512), "text \x13 DDEAUTO c:\\\\x \x15"...)}},
 			[]string{"type.kind:doc", "office.dde"}},
 		{"word DDE wide", []cfbFile{{path: "WordDocument", data: append(make([]byte, 512), "\x13\x00 \x00D\x00D\x00E\x00A\x00"...)}},

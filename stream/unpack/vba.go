@@ -16,14 +16,18 @@ func wordSet(words string) map[string]bool {
 }
 
 // vbaAuto has the procedures that an Office program runs by itself, in lower
-// case.
+// case. Viewing the document or moving about in it is enough for that. A click
+// on a button or link, or a double click, is the reader's own act.
 var vbaAuto = wordSet(`
 	autoexec autoopen autonew autoclose autoexit auto_open auto_close auto_activate auto_deactivate
 	document_open document_close document_new document_beforeclose document_change document_contentcontrolonenter
+	document_contentcontrolonexit document_documentopened document_runmodeentered
 	documentopen documentclose documentnew documentbeforeclose
 	workbook_open workbook_activate workbook_deactivate workbook_close workbook_beforeclose workbook_beforesave
-	workbook_windowactivate workbookopen
-	worksheet_activate worksheet_calculate worksheet_change worksheet_selectionchange
+	workbook_windowactivate workbook_windowdeactivate workbook_windowresize workbookopen
+	workbook_sheetactivate workbook_sheetdeactivate workbook_sheetcalculate workbook_sheetselectionchange
+	worksheet_activate worksheet_deactivate worksheet_calculate worksheet_change worksheet_selectionchange
+	chart_activate chart_deactivate chart_calculate chart_select chart_mousemove
 	onslidshowpagechange onslideshowpagechange onslideshowterminate presentation_open presentation_close
 	application_startup application_quit application_newmail application_newmailex
 	inkpicture1_painted inkpicture1_painting`)
@@ -93,6 +97,7 @@ type macros struct {
 	calls     bool
 	disguised bool
 	partial   bool            // some code was not read
+	controls  bool            // the module being read is that of a sheet or page with controls, and not of a dialog
 	own       map[string]bool // names of the modules, which may be classes
 
 	// Office runs the compiled code, which need not be that of the source. These have a bit for each of vbaCompiled.
@@ -132,6 +137,7 @@ func (m *macros) note(out *emitter) {
 func (m *macros) read(source []byte) {
 	source = bytes.ToLower(source)
 	m.inSource |= findCompiled(source)
+	m.controls = bytes.Contains(source, []byte("attribute vb_control"))
 	var code []byte
 	for line := range bytes.FieldsFuncSeq(source, func(r rune) bool { return r == '\r' || r == '\n' }) {
 		if !m.calls && (len(line) > 200 || bytes.Contains(line, []byte("chr")) || bytes.Contains(line, []byte("reverse"))) {
@@ -181,7 +187,7 @@ func (m *macros) readCode(code []byte) {
 	for name := range bytes.FieldsFuncSeq(code, isBlank) { // such as application.workbooks.add
 		switch string(before) {
 		case "sub", "function":
-			m.auto = m.auto || vbaRunsAlone(name)
+			m.auto = m.auto || vbaRunsAlone(name) || m.controls && bytes.HasSuffix(name, []byte("_mousemove"))
 		case "new":
 			m.calls = m.calls || !vbaTables[string(name)] && !m.own[string(name)]
 		}

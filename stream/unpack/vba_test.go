@@ -65,3 +65,37 @@ func TestMacrosWithOtherCode(t *testing.T) {
 		}
 	}
 }
+
+func TestViewingStartsAMacroAndAClickDoesNot(t *testing.T) {
+	for starts, events := range map[bool]string{
+		true: `Workbook_SheetActivate Workbook_SheetDeactivate Workbook_SheetCalculate Workbook_SheetSelectionChange
+			Workbook_WindowDeactivate Workbook_WindowResize Worksheet_Deactivate Chart_Activate Chart_MouseMove
+			Document_ContentControlOnExit Document_DocumentOpened`,
+		false: `Worksheet_BeforeDoubleClick Workbook_SheetBeforeDoubleClick Worksheet_BeforeRightClick Worksheet_FollowHyperlink
+			Workbook_BeforePrint Workbook_Export Button1_Click UserForm_Activate Label1_MouseMove`,
+	} {
+		for event := range strings.FieldsSeq(events) {
+			file := makeCFB(vbaFiles("", "Private Sub "+event+"()\r\nShell x\r\nEnd Sub\r\n")...)
+			if got := tellAll(t, openOLE2, file, 0); got.has(RuleAutoRun) != starts {
+				t.Errorf("%s: %v", event, got.rules())
+			}
+		}
+	}
+}
+
+func TestPointingAtAControlOnASheetStartsAMacro(t *testing.T) {
+	const source = "Attribute VB_Control = \"Label1, 1, 0, MSForms, Label\"\r\nSub Label1_MouseMove()\r\nShell x\r\nEnd Sub\r\n"
+	if got := tellAll(t, openOLE2, makeCFB(vbaFiles("", source)...), 0); !got.has(RuleAutoRun) {
+		t.Error(got.rules())
+	}
+}
+
+func TestChangingSheetsStartsAMacroOfExcel4(t *testing.T) {
+	builtin, written := "\x20"+strings.Repeat("\x00", 14), strings.Repeat("\x00", 15)
+	const activate, deactivate, printArea = "\x0A", "\x0B", "\x06"
+	for record, want := range map[string]bool{builtin + activate: true, builtin + deactivate: true, written + "Auto_Deactivate": true, builtin + printArea: false} {
+		if autoName([]byte(record)) != want {
+			t.Errorf("%q: want %t", record, want)
+		}
+	}
+}
