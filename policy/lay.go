@@ -25,7 +25,12 @@ func (r *rules) of(name string) rule {
 	if r == nil {
 		return rule{}
 	}
-	return r.byName[name]
+	one := r.byName[name]
+	// These rules tag by their points, so that an allow list lifts the tag. The action "deliver" has to lift it too.
+	if one.acts && one.action == Deliver && (name == "encrypted.archive" || name == "encrypted.document") {
+		one.scored = true // with 0, unless a score is set
+	}
+	return one
 }
 
 // lay returns a copy of before with the settings of a more specific level laid over it. For the
