@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"slices"
 
 	"sluice/internal/filter/catalog"
@@ -54,7 +55,7 @@ func (r *Rule) Finding(p *Part) policy.Finding {
 const ruleSubmitted = "limit.submitted"
 
 // maxTold is the largest number of findings of one rule for one message: 20, enough to find the
-// places by the log. Only one of these findings has a score: a message with a hundred broken
+// places by the log. These findings count once: a message with a hundred broken
 // parts is not a hundred times as bad.
 const maxTold = 20
 
@@ -103,6 +104,9 @@ func (b *body) noted(n unpack.Note, place string) {
 	case unpack.Strained:
 		f.Force = policy.Defer
 	}
+	if p := b.partAt(place); p != nil && mayHideMacros(n, p) {
+		f.Score = contentRuleByName[unpack.RuleEncrypted].Score
+	}
 	b.note(f, n.Class == unpack.Low)
 }
 
@@ -111,47 +115,53 @@ func (b *body) exceeded(rule, detail, place string) {
 	b.note(policy.Finding{Rule: rule, Detail: detail, Place: place, Class: policy.OverLimit}, false)
 }
 
+// note publishes f with its own points, or else its rule's. A rule's findings together count as much as the highest.
 func (b *body) note(f policy.Finding, slight bool) {
-	times, scored := 0, slight
+	times, scored, counted := 0, slight, 0.0
 	for _, t := range b.told {
 		if t.rule == f.Rule {
 			times++
 			scored = scored || t.scored
+			counted += t.points
 		}
 	}
-	if times >= maxTold || times > 0 && len(b.told) >= maxToldAll {
+	surplus := max(0, f.Score-counted)
+	if surplus == 0 && (times >= maxTold || times > 0 && len(b.told) >= maxToldAll) {
 		return
 	}
-	b.told = append(b.told, report{f.Rule, !slight})
-	f.File = b.fileAt(f.Place)
+	if p := b.partAt(f.Place); p != nil {
+		f.File = p.File()
+	}
 	if r := contentRuleByName[f.Rule]; r != nil {
 		if r.Force != policy.Deliver {
 			f.Force, f.Class = r.Force, policy.Plain // the rule says by itself what is done
 		}
-		switch {
+		switch given := cmp.Or(f.Score, r.Score); {
 		case !scored:
-			f.Score = r.Score
+			f.Score = given
 		case times > 0:
-			f.Note = tally.Note{Given: r.Score, Why: tally.Repeated}
+			f.Score, f.Note = surplus, tally.Note{Given: given, Why: tally.Repeated}
 		default:
-			f.Note = tally.Note{Given: r.Score, Why: tally.Harmless}
+			f.Note = tally.Note{Given: given, Why: tally.Harmless}
 		}
 	}
+	b.told = append(b.told, report{f.Rule, !slight, f.Score})
 	b.channel.Publish(f)
 }
 
-// fileAt returns the file name of the open part at a place, or "".
-func (b *body) fileAt(place string) policy.FileName {
+// partAt returns the open part at a place, or nil.
+func (b *body) partAt(place string) *Part {
 	for _, pc := range slices.Backward(b.pieces) {
 		if pc.part.Path == place {
-			return pc.part.File()
+			return pc.part
 		}
 	}
-	return ""
+	return nil
 }
 
 // A report is one finding that was published for a rule.
 type report struct {
 	rule   string
 	scored bool
+	points float64
 }

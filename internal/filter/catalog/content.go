@@ -5,6 +5,8 @@ import "sluice/policy"
 // TooMuchReply is the text of a refusal for a limit that each retry would meet again.
 const TooMuchReply = "Cannot be checked; send smaller files, or a link to them"
 
+const deliveredNote = "If you set the action `deliver` (Only add points), it counts only points that you set too."
+
 // Content has the rules of the module content. Defects that good mail often has score nothing.
 var Content = Table{
 	// Structure. Mail that programs read differently is scored, as good mail rarely is.
@@ -55,9 +57,10 @@ var Content = Table{
 	{Name: "limit.memory", Class: policy.OverLimit, Reason: noMemory, Text: "There was no memory left for unpacking.",
 		Note: "If other messages held the memory (detail `all`), the message is deferred instead."},
 	{Name: "limit.name", Score: 1, Reason: tooMuchContent, Text: "The name of a member of an archive is too long to be read completely."},
-	{Name: "encrypted.archive", Score: 6.5, Reason: filePassword, Text: "A member of an archive is encrypted."},
+	{Name: "encrypted.archive", Score: 6.5, Reason: filePassword, Text: "A member of an archive is encrypted.", Note: deliveredNote},
 	{Name: "encrypted.names", Force: policy.Reject, Reason: filePassword, Text: "An archive is encrypted, including the names of its members."},
-	{Name: "encrypted.document", Score: 2, Reason: filePassword, Text: "A document is encrypted."},
+	{Name: "encrypted.document", Score: 2, Reason: filePassword, Text: "A document is encrypted.",
+		Note: "It has 6.5 points if that may hide Office macros, unless it is named `.xlsx`, `.docx` or `.pptx`. A score that you set holds for both kinds. " + deliveredNote},
 	{Name: "type.polyglot", Score: 2, Reason: suspiciousFile, Text: "A file is of several types at once."},
 	{Name: "type.overlay", Score: 1, Reason: suspiciousFile, Text: "A file has more data after its end."},
 	{Name: "type.kind", Reason: oldFormat, Text: "A file has the older format of Office documents (OLE2).", Note: "The detail says which kind it is."},
