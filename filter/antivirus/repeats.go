@@ -26,8 +26,8 @@ type repeats struct {
 
 // add counts the vote on a message, and reports whether a retry would fail in the same way.
 func (r *repeats) add(message uint64, v Vote, kind Type) (lasting bool) {
-	limited := v.Result == Unscannable && (v.Reason == TooLarge || v.Reason == Limit)
-	if limited && (kind != TypeICAP || v.Reason == TooLarge) {
+	// ICAP services report a timeout like any other obstacle, so their limits count as missed deadlines.
+	if v.Result == Unscannable && (v.Reason == TooLarge || v.Reason == Limit && kind != TypeICAP) {
 		return true
 	}
 	r.mu.Lock()
@@ -41,10 +41,6 @@ func (r *repeats) add(message uint64, v Vote, kind Type) (lasting bool) {
 		return false
 	}
 	n, _ := r.attempts.Get(message)
-	if limited { // ICAP services report a timeout like any other obstacle, so it has to come twice
-		r.attempts.Add(message, n+1)
-		return n > 0
-	}
 	sound := r.run >= soundRun
 	r.run = 0
 	if !sound || v.Result == Failed && v.Reason != Deadline && v.Reason != Behind && v.Reason != NoMemory {

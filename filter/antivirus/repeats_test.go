@@ -51,11 +51,16 @@ func TestRepeats(t *testing.T) {
 	}
 }
 
-func TestICAPObstacleComesTwice(t *testing.T) {
-	var r repeats
-	for i, message := range []uint64{1, 2, 1} {
-		if got := r.add(message, unscannable(Limit), TypeICAP); got != (i == 2) {
-			t.Errorf("attempt %d: lasting is %v", i, got)
+func TestICAPObstacleLastsOnlyIfOtherMailIsScanned(t *testing.T) {
+	// The letters are attempts of one message, and a capital is rejected. Another message is scanned at a dot.
+	for _, history := range []string{".....oooooooooo", "..o..o..o..o", ".....o.....o.....O"} {
+		var r repeats
+		for i, step := range history {
+			if step == '.' {
+				r.add(2, clean(), TypeICAP)
+			} else if got := r.add(1, unscannable(Limit), TypeICAP); got != (step == 'O') {
+				t.Errorf("after %s: lasting is %v", history[:i+1], got)
+			}
 		}
 	}
 }
