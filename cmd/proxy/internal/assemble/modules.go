@@ -240,7 +240,8 @@ func (l *Loaded) checkAntivirus() {
 			}
 		}
 		if e.MaxSize < l.Limits.MaxMessage {
-			l.Warnf(path+".max_size", "messages above %s cannot be scanned; limits.max_message is %s", e.MaxSize, l.Limits.MaxMessage)
+			l.Warnf(path+".max_size", "messages above %s cannot be scanned, and by default are rejected; limits.max_message is %s; see docs/scanners.md",
+				e.MaxSize, l.Limits.MaxMessage)
 		}
 		if !e.InMemory {
 			l.Warnf(path, "engine %q may write what it scans to its disk; see docs/scanners.md, then set in_memory", e.Name)

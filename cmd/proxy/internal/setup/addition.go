@@ -102,6 +102,7 @@ func (c *Addition) findItems(ctx context.Context, text string) (items []listItem
 	for _, engine := range p.formatEngines() {
 		items = append(items, listItem{"antivirus", "engines", engine})
 	}
+	p.checkClamdLimit(int64(conf.Limits.MaxMessage))
 	p.checkAccess()
 	for _, group := range p.groups {
 		if lacksGroup(ctx, h, fmt.Sprint(group)) { // a reload cannot give it one

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strconv"
 	"strings"
 	"text/template"
 	"time"
@@ -133,12 +134,32 @@ func (p *Plan) consoleURL() string {
 
 var streamMaxLength = regexp.MustCompile(`(?mi)^StreamMaxLength\s+([1-9]\d*)M\s*$`)
 
+// readClamdLimit returns the largest message that this host's clamd takes, in MiB. 0: its default, which is ours.
+func (h *Host) readClamdLimit() (limit int64) {
+	text, _ := os.ReadFile(h.path("/etc/clamav/clamd.conf"))
+	if m := streamMaxLength.FindSubmatch(text); m != nil {
+		limit, _ = strconv.ParseInt(string(m[1]), 10, 32)
+	}
+	return limit
+}
+
+// checkClamdLimit notes if clamd takes less than the largest message, in bytes. 0: the default of limits.max_message.
+func (p *Plan) checkClamdLimit(largest int64) {
+	limit := p.host.readClamdLimit()
+	if p.clamd == "" || limit == 0 {
+		return
+	}
+	if draft, err := loadDraft(""); err == nil && limit<<20 < cmp.Or(largest, int64(draft.Limits.MaxMessage)) {
+		p.notef("Messages above %d MiB are rejected, as clamd takes no more. To lift that, raise clamd's limits and the engine's max_size. "+
+			"Sluice's clamd.conf takes 100 MiB: see %s/scanners.md#clamav", limit, manual)
+	}
+}
+
 // formatEngines returns the items of antivirus.engines.
 func (p *Plan) formatEngines() (engines []string) {
 	size := ""
-	text, _ := os.ReadFile(p.host.path("/etc/clamav/clamd.conf")) // else its default is ours
-	if m := streamMaxLength.FindSubmatch(text); m != nil {
-		size = ", max_size: " + string(m[1]) + "MiB"
+	if limit := p.host.readClamdLimit(); limit > 0 {
+		size = fmt.Sprintf(", max_size: %dMiB", limit)
 	}
 	if p.clamd != "" {
 		engines = append(engines, fmt.Sprintf("{name: clamav, address: %q%s}", p.clamd, size))

@@ -92,6 +92,7 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 		p.spamd = ""
 	}
 	p.findLists(ctx, p.chooseLists(), h.OwnResolver, p.server.Address)
+	p.checkClamdLimit(p.server.Size)
 	p.checkLearning()
 	p.checkDovecot(ctx)
 	p.checkLLM()
