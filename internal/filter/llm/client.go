@@ -215,7 +215,7 @@ func (c *client) post(ctx context.Context, body []byte, limit time.Duration) (a 
 	case status != http.StatusOK: // it says enough, even if the text is cut off
 		complaint = string(text[:min(len(text), complaintSize)])
 		a.Cause, a.retryAfter = classify(status, strings.ToLower(complaint)), readRetryAfter(reply.Header.Get("Retry-After"))
-		a.Busy = a.Cause == rateLimited || status == 503 || status == 529 // QUIRK: Anthropic's "overloaded"
+		a.Busy = a.Cause == rateLimited || status == 502 || status == 503 || status == 529 // QUIRK: Anthropic's "overloaded"
 		return a, complaint
 	case len(text) > answerSize:
 		return Answer{Cause: oversize}, ""

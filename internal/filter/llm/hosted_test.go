@@ -23,7 +23,7 @@ func (r *rig) failFor(d time.Duration, retryAfter string, fault llmtest.Script) 
 }
 
 func TestABusyServerIsAskedAgain(t *testing.T) {
-	for status, body := range map[int]string{429: "", 503: "", 529: "", 200: `{"error":{"code":429}}`} {
+	for status, body := range map[int]string{429: "", 502: "", 503: "", 529: "", 200: `{"error":{"code":429}}`} {
 		inRig(t, nil, func(r *rig) {
 			busy := llmtest.Fail(status, body)
 			r.failFor(17*time.Second, "", busy)
