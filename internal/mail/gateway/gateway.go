@@ -19,6 +19,7 @@ var forms = map[string]Form{
 	"safelinks.protection.outlook.com": Whole, "safelinks.protection.office365.us": Whole, "cudasvc.com": Whole,
 	"protect.checkpoint.com": Whole, "url.avanan.click": Whole, "protection.sophos.com": Whole, "secure-web.cisco.com": Whole,
 	"trendmicro.com": Whole, "clicktime.symantec.com": Whole, "protect2.fireeye.com": Whole, "urlsand.esvalabs.com": Whole,
+	"linklock.titanhq.com": Whole,
 }
 
 // FormAt returns the form of the links to a host, or 0 if it is no gateway's.
