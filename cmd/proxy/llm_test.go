@@ -214,6 +214,7 @@ func TestStoredMailIsAsPrivateAsLiveMail(t *testing.T) {
 		{"off", "\nTo: <ann", "\nTo: <doc", "are off"},
 		{"off", "\nTo: <ann@y.test>", "", "are off"},
 		{"off", "bo1@firm.test", "bea@y.test", "your own domains"},
+		{"off", "Authentication-Results: mx.test; dkim=pass header.d=firm.test", "Received: from pc (pc [10.0.0.7]) by mx.test", "domains or networks"},
 		{"off", "Subject:", "In-Reply-To: <1@y.test>\nSubject:", "your own mail"},
 		{"off", "From: Bo <bo1", "Return-Path: <>\nFrom: <mailer-daemon", "your own mail"},
 		{"empty", "", "", "the stores are empty"},

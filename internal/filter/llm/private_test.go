@@ -2,6 +2,7 @@ package llm
 
 import (
 	"errors"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -17,6 +18,29 @@ func TestOnlyTheKeySendsADoubtedSendersMail(t *testing.T) {
 		if x := (&Message{module: &Module{ReadsRegulars: key}}); x.IsWorthAsking(from, nil) != key {
 			t.Errorf("with the key %t, asked is %t", key, !key)
 		}
+	}
+}
+
+// From names a stranger here, so only the way that the message came makes it private.
+func TestMailFromOwnNetworksIsPrivate(t *testing.T) {
+	exempt, far := netip.MustParseAddr("192.0.2.9"), netip.MustParseAddr("203.0.113.9")
+	for name, c := range map[string]struct {
+		arrival Arrival
+		want    error
+	}{
+		"stored, never outside":       {Arrival{Internal: true}, errOwn},
+		"an exempt client's":          {Arrival{From: sender.Sender{Client: exempt}}, errOwn},
+		"relayed by an exempt client": {Arrival{From: sender.Sender{Client: exempt, Outside: true}}, nil},
+		"another client's":            {Arrival{From: sender.Sender{Client: far}}, nil},
+	} {
+		reading{inspect: func(x *Message) {
+			x.module.Exempt = []netip.Prefix{netip.PrefixFrom(exempt, 32)}
+			a := c.arrival
+			a.Policy, a.From.Author = new(policy.Snapshot), "scanner@a.test"
+			if got := x.CheckPrivacy(a); !errors.Is(got, c.want) {
+				t.Errorf("%s: %v, want %v", name, got, c.want)
+			}
+		}}.read(t, "Subject: a\n\nHello\n")
 	}
 }
 

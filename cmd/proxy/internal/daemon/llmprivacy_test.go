@@ -15,13 +15,28 @@ import (
 // rest has further fields, the empty line and the text.
 func (s *modelSite) isRead(from, to, rest string) bool {
 	s.t.Helper()
+	return s.isReadFrom(farServer, from, to, rest)
+}
+
+func (s *modelSite) isReadFrom(client, from, to, rest string) bool {
+	s.t.Helper()
 	s.sent++
 	word := fmt.Sprintf("zq%c%cz", 'a'+s.sent/26, 'a'+s.sent%26)
 	message := fmt.Sprintf("From: %s\nTo: %s\nDate: %s\nSubject: WORD\nMessage-ID: <WORD@far.test>\n%s\n", from, to, consultDate, rest)
-	if reply := s.sendFrom(farServer, "in", from, to, strings.NewReplacer("WORD", word, "\n", "\r\n").Replace(message)); reply[0] != '2' {
+	if reply := s.sendFrom(client, "in", from, to, strings.NewReplacer("WORD", word, "\n", "\r\n").Replace(message)); reply[0] != '2' {
 		s.t.Fatalf("from %s to %s: %s", from, to, reply)
 	}
 	return strings.Contains(strings.Join(s.model.Excerpts(), ""), word)
+}
+
+func TestAnExemptClientsMailNeverReachesTheModel(t *testing.T) {
+	t.Parallel()
+	s := startModelSite(t, "")
+	for client, want := range map[string]bool{"127.0.2.9": false, farServer: true} {
+		if got := s.isReadFrom(client, "scanner@unproven.test", bobAtSchool, "\nWORD"); got != want {
+			t.Errorf("from %s: read is %t", client, got)
+		}
+	}
 }
 
 // Whatever happens to the site, and in whatever order, no word of protected mail reaches the server.
