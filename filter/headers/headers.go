@@ -51,7 +51,6 @@ func (m Module) Open(session *filter.Session, e *filter.Envelope, ch *filter.Cha
 	if m.Sites == nil {
 		s.message.sites = sites.Default()
 	}
-	filter.Links.Subscribe(ch, func(filter.Link) { s.message.linked = true })
 	s.traits.Follow(ch, s.excuse, s.excuse)
 	return s
 }
@@ -174,6 +173,7 @@ func (*scanner) IsReady() bool { return true }
 func (s *scanner) Finish(context.Context) error {
 	s.judgeHeader()
 	s.traits.Forwarded, s.ended = s.isForwarded(), true
+	s.message.linked = s.traits.Decoys || s.traits.Sites[0] != ""
 	s.message.onlyDecoys = s.traits.Decoys && s.traits.Sites[0] == ""
 	s.excuse()
 	s.judgeRules(bodyRules)

@@ -23,6 +23,7 @@ const (
 	oddSlashes                     // not two slashes after the scheme
 	wasDefanged                    // hxxp, [.]
 	inUnicode                      // the host has characters beyond ASCII, or an A-label
+	likeFile                       // see isFileName
 )
 
 // A canon makes addresses canonical: lower-case scheme and host, no userinfo, host as A-labels or

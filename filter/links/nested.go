@@ -16,6 +16,10 @@ const manyLayers = 3
 
 // look examines a new link: the site that it leads to, and the addresses inside it.
 func (s *scanner) look(at place, h *knownHost, rest, fragment string, depth int) {
+	if at.neutral {
+		s.unwrap(at, h, rest, depth)
+		return
+	}
 	domain := h.domain
 	if sum := s.traits.sum; at.decoy {
 		sum.Decoys = true
@@ -68,13 +72,11 @@ func (s *scanner) layer(at place, url, domain string, depth int) {
 		c.tricks &^= oddSlashes
 	}
 	s.judge(at, c.tricks)
-	if known, ok := s.recall(at, depth+1); ok {
-		if known != domain {
-			s.note(redirector, at, "")
-		}
-		return
+	got, known := s.recall(at, depth+1)
+	if !known {
+		got = s.add(at, depth+1)
 	}
-	if got := s.add(at, depth+1); got != "" && got != domain {
+	if got != "" && got != domain && !at.neutral {
 		s.note(redirector, at, "")
 	}
 }

@@ -15,6 +15,7 @@ import (
 	sums "sluice/filter/internal/traits"
 	vocabulary "sluice/internal/filter/markup"
 	"sluice/internal/filter/visible"
+	"sluice/internal/mail/boilerplate"
 	"sluice/internal/parse/byteset"
 	"sluice/internal/parse/css"
 )
@@ -40,9 +41,10 @@ type page struct {
 		open           bool
 		href           []byte
 		text           []byte
-		long           bool // text is cut
-		hidden, filled bool // by its own style; with a picture or a visible character
-		logo           bool // it has a picture that may be one
+		long           bool        // text is cut
+		hidden, filled bool        // by its own style; with a picture or a visible character
+		picture        pictureSize // of its largest
+		icon           bool        // it has the picture of a mail program or virus scanner
 	}
 	file     []byte      // the whole markup, if people open the page as a file
 	size     int         // octets of markup
@@ -61,6 +63,7 @@ type page struct {
 
 	departure departure
 
+	hasFooter    bool // an anchor is that of a mail app or virus scanner
 	hasText      bool // outside anchors
 	pictureFirst bool // a linked picture came before that
 	betweenWords bool // the last thing in this piece was a tag of depth 0 that ends a word
@@ -89,7 +92,7 @@ func (p *page) free() {
 	p.anchor.open, p.anchor.text, p.anchor.long = false, p.anchor.text[:0], false
 	p.shown.on, p.letters, p.picture, p.hasText, p.pictureFirst = false, 0, noPicture, false, false
 	p.hidden, p.cleaned = hidden{p.hidden.letters[:0], p.hidden.shown[:0]}, emptied(p.cleaned)
-	p.markup, p.betweenWords, p.calendar, p.size = nil, false, nil, 0
+	p.markup, p.betweenWords, p.calendar, p.size, p.hasFooter = nil, false, nil, 0, false
 	pages.Put(p)
 }
 
@@ -110,6 +113,7 @@ func (p *page) close() {
 		p.unused()
 		p.endSight()
 		if p.isMail() {
+			p.discountFooter()
 			p.end(cut)
 		}
 	}
@@ -248,8 +252,7 @@ func (p *page) tag(z *tokenizer) {
 		p.s.traits.quote.found = true
 	}
 	if p.anchor.open && z.depth == 0 && string(z.tag.get()) == "img" {
-		p.picture, p.pictureFirst = max(p.picture, p.styled.extent.classify()), p.pictureFirst || !p.hasText
-		p.anchor.logo, p.anchor.filled = p.picture < large, true
+		p.anchor.picture, p.anchor.filled = max(p.anchor.picture, p.styled.extent.classify()), true
 	}
 	if z.kind&anchorKind == 0 || z.depth > 0 {
 		return
@@ -258,7 +261,7 @@ func (p *page) tag(z *tokenizer) {
 	if z.end {
 		p.unused()
 	} else if len(p.href) > 0 {
-		p.anchor.open, p.anchor.logo, p.anchor.filled = true, false, false
+		p.anchor.open, p.anchor.picture, p.anchor.icon, p.anchor.filled = true, noPicture, false, false
 		p.anchor.hidden = !p.view.IsStopped() && (p.styled.Style.Hiding|p.styled.Hints.Hiding)&(css.Display|css.Visibility|css.Opacity) != 0
 		p.anchor.href, p.href = p.href, p.anchor.href[:0]
 	}
@@ -288,8 +291,12 @@ func (p *page) endAnchor() {
 		return
 	}
 	a.open = false
+	added := p.classifyAnchor()
+	if a.picture == large || a.picture != noPicture && added == "" {
+		p.picture, p.pictureFirst = max(p.picture, a.picture), p.pictureFirst || !p.hasText
+	}
 	var shown []byte
-	if !a.long {
+	if !a.long && added != boilerplate.File {
 		shown = p.showsAddress(bytes.TrimSpace(a.text))
 	}
 	at := p.place(p.base)
@@ -301,11 +308,15 @@ func (p *page) endAnchor() {
 		domain = p.s.compare(at, a.href, shown)
 	}
 	t := &p.s.traits
-	if domain != "" && domain == t.from && p.isMail() { // take looks at an address once, and the text version has it first
+	if domain != "" && domain == t.from && p.isMail() && added == "" { // take looks at an address once, and the text version has it first
 		t.sum.AddLink(sums.Link{Host: domain, Domain: domain, Decoy: at.decoy}, t.from, t.sites)
 	}
 	switch {
 	case domain == "" || !p.isMail():
+	case added == boilerplate.File:
+		p.s.files.add(domain, a.href, a.text)
+	case added != "":
+		p.hasFooter = true
 	case p.s.isOwn(domain):
 		t.inward = t.inward || !at.decoy
 	case at.decoy && (t.blank.href == "" || t.blank.domain == t.from && domain != t.from):

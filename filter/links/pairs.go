@@ -111,6 +111,7 @@ func (s *scanner) judgeSender() {
 		return
 	}
 	s.excuse()
+	s.countFiles(p)
 	t.home = t.sum.LeadsHome(p)
 	isPicture := s.notes[pictureOnly].state == noted && !t.home && (!t.inward || t.anchors > 0)
 	s.publishIf(isPicture, pictureOnly, s.notes[pictureOnly].part)

@@ -84,5 +84,5 @@ func (p *page) isPicture() bool {
 // so their logos always lead elsewhere.
 func (p *page) isSignature() bool {
 	t := &p.s.traits
-	return p.anchor.logo && !p.pictureFirst && t.plain > 0 && !t.listed && len(bytes.TrimSpace(p.anchor.text)) == 0 && t.sites.Of(t.from)&sites.Mailbox != 0
+	return p.anchor.picture != noPicture && p.picture < large && !p.pictureFirst && t.plain > 0 && !t.listed && len(bytes.TrimSpace(p.anchor.text)) == 0 && t.sites.Of(t.from)&sites.Mailbox != 0
 }

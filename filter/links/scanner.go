@@ -28,6 +28,7 @@ type scanner struct {
 	given      int // leaves found so far
 	submitting bool
 	traits     traits
+	files      largeFiles
 	pdfPart    *filter.Part // see PartData
 	pdf        []byte
 	filePages  int          // pages that are opened as files
@@ -59,11 +60,15 @@ type place struct {
 	decoy   bool
 	anchor  bool // the address is that of page.anchor
 	written bool // it is part of the text
+	// neutral: the address is a footer's, or only a file's name. It is published, but counts neither for nor against a message.
+	neutral bool
 }
 
 // reach is greater the surer it is that readers get to an address.
 func (at place) reach() int8 {
 	switch {
+	case at.neutral:
+		return -1
 	case at.passive:
 		return 0
 	case at.decoy:

@@ -6,6 +6,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
+	"sluice/internal/mail/boilerplate"
 	"sluice/internal/mail/dnsname"
 	"sluice/internal/mail/gateway"
 	"sluice/internal/mail/redirect"
@@ -30,6 +31,11 @@ func (s *scanner) take(at place, raw []byte, t tricks) string {
 	}
 	if s.full && !s.lists {
 		return ""
+	}
+	added := boilerplate.KindOf(raw)
+	at.neutral = added == boilerplate.Footer || added == boilerplate.Icon || t&likeFile != 0
+	if added == boilerplate.Icon && at.page != nil {
+		at.page.anchor.icon = true
 	}
 	hasHost := s.resolve(at, raw)
 	if s.lists && !at.passive {
@@ -173,7 +179,7 @@ func (s *scanner) add(at place, depth int) string {
 	if strings.HasPrefix(url, "file:") && !s.isOwn(domain) {
 		s.note(fileLink, at, "")
 	}
-	if at.passive && s.kindOf(host)&sites.Pictures != 0 {
+	if at.passive && !at.neutral && s.kindOf(host)&sites.Pictures != 0 {
 		s.traits.freePicture = true
 	}
 	s.look(at, host, rest, fragment, depth)

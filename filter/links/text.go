@@ -339,6 +339,9 @@ func (f *finder) bare(b []byte, p, from int) (next, end int) {
 			end = tail
 		}
 	}
+	if end == stop && isFileName(f.clean[n:]) {
+		t |= likeFile
+	}
 	f.to.address(f.clean, t)
 	return stop, end
 }

@@ -126,6 +126,9 @@ func (p *page) readCollapsed() {
 // ReadBreak implements visible.Reader.
 func (p *page) ReadBreak() {
 	p.count(p.sight.folder.Flush())
+	if p.s.traits.anchors <= fewLinks {
+		p.hidden.addShown(blank)
+	}
 	if p.sight.whole {
 		visible.Runs.Publish(p.s.ch, visible.Run{Part: p.part, Text: newline})
 	}

@@ -9,6 +9,7 @@ import (
 
 	"sluice/filter"
 	"sluice/internal/filter/visible"
+	"sluice/internal/mail/boilerplate"
 	"sluice/internal/mail/lookalike"
 	"sluice/internal/parse/byteset"
 	"sluice/stream/mime"
@@ -26,7 +27,7 @@ const (
 )
 
 // An excerpt is the text of a message that counts: its subject and the beginning of what a reader sees. It has
-// no header fields, which would tell the model from which collection a message is.
+// no header fields, which would tell the model from which collection a message is, and no footers of programs.
 type excerpt struct {
 	subject, page, plain words
 	collapsed            words // of pages
@@ -79,9 +80,9 @@ func (x *excerpt) text() []byte {
 	x.collapsed.EndWord()
 	text := x.subject.text[:min(len(x.subject.text), subjectSize)]
 	if x.body.ShowsPlain(len(x.page.text)+len(x.collapsed.text) > 0) {
-		text = append(text, x.plain.text...)
+		text = append(text, x.plain.removeFooters()...)
 	}
-	text = append(text, x.page.text...)
+	text = append(text, x.page.removeFooters()...)
 	x.shown, x.subject.text = len(text), append(text, x.collapsed.text...)
 	return x.subject.text[:min(len(x.subject.text), excerptSize)]
 }
@@ -137,6 +138,11 @@ type words struct {
 	run     int  // length of the run of ASCII at the end of text
 	skipped bool // that run is no word, and is left out up to its end
 	folder  lookalike.Folder
+}
+
+// removeFooters returns the writer's own words. Those beyond excerptSize depend on how the text was cut, and must not move up.
+func (w *words) removeFooters() []byte {
+	return boilerplate.Remove(w.text[:min(len(w.text), excerptSize)])
 }
 
 // IsFull leaves room for a run that may yet be taken back.
@@ -225,7 +231,7 @@ func (w *words) addASCII(b []byte) (n int) {
 		}
 		text = append(text, c)
 		if run := text[start:]; c == '@' || len(run) > longestWord || c <= '/' && (bytes.HasSuffix(run, []byte(":/")) || bytes.HasSuffix(run, []byte("www."))) {
-			text, w.skipped = text[:start], true
+			text, w.skipped = text[:start+measureLabel(run)], true
 		}
 	}
 	if w.skipped {
@@ -233,6 +239,16 @@ func (w *words) addASCII(b []byte) (n int) {
 	}
 	w.text, w.run = text, len(text)-start
 	return n
+}
+
+// measureLabel returns the length of the word before a link, in the forms that programs give an anchor in plain text.
+func measureLabel(run []byte) int {
+	for _, link := range [...]string{"<http", "](http", ".www."} {
+		if n := bytes.Index(run, []byte(link)); n >= 0 {
+			return n
+		}
+	}
+	return 0
 }
 
 func (w *words) addRune(r rune) {
