@@ -53,13 +53,15 @@ type Flags uint
 
 // The flags.
 const (
-	Failure        Flags = 1 << iota // a module could not judge the message
-	AboutSender                      // an allow entry helps against it, although its class is not policy.Sender
-	AboutDocument                    // the file is a document, whatever its name
-	AboutRecipient                   // it is found for single recipients, unless the message is a file
-	Convicts                         // it says by itself that the message is spam or malware
-	Forbids                          // the content is not allowed, which does not make it spam
-	Warns                            // it is meant to warn the reader, and says nothing against the message
+	Failure       Flags = 1 << iota // a module could not judge the message
+	AboutSender                     // an allow entry helps against it, although its class is not policy.Sender
+	AboutDocument                   // the file is a document, whatever its name
+	Convicts                        // it says by itself that the message is spam or malware
+	Forbids                         // the content is not allowed, which does not make it spam
+	Warns                           // it is meant to warn the reader, and says nothing against the message
+	// NoFeature: a site's model does not learn from it. That reads the same words and markup itself, and would count them
+	// twice. Or the rule is about one recipient, whom a file does not show.
+	NoFeature
 )
 
 // A Table has the rules of one module, or of one kind.

@@ -227,10 +227,10 @@ func (s *scanner) complete(from *sender.Sender, checked bool) features {
 	return c.features()
 }
 
-// isFeature reports whether a finding is the same for all recipients, and in the message's file.
+// isFeature reports whether a model learns from a finding. The message's file must have it too.
 func isFeature(f policy.Finding) bool {
 	ofContent := f.Module == "content" || f.Module == "attachment" || f.Module == "headers" || f.Module == "links"
-	return ofContent && !f.Local && !catalog.Find(f.Rule).Has(catalog.AboutRecipient)
+	return ofContent && !f.Local && !catalog.Find(f.Rule).Has(catalog.NoFeature)
 }
 
 func (s *scanner) Close() {
