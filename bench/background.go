@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"time"
 
@@ -90,6 +91,13 @@ func readAuthor(message []byte) string {
 	return lastAddress(h.first("from"))
 }
 
+// Written messages are read with the endings of real domains. A model would excuse them all by ".test", and learn little
+// about real mail of their kind.
+var (
+	testEnding   = regexp.MustCompile(`\.test\b`)
+	usualEndings = []string{".com", ".net", ".com", ".org", ".com", ".de", ".com"}
+)
+
 // readWritten returns the texts in a folder's good-*.tsv, and the whole messages in its *.txt.
 func (r *featureReader) readWritten(ctx context.Context, folder fs.FS) (all []background.Mail, err error) {
 	texts, err := starter.ReadWritten(folder)
@@ -105,8 +113,10 @@ func (r *featureReader) readWritten(ctx context.Context, folder fs.FS) (all []ba
 		if err != nil {
 			return nil, err
 		}
-		for _, m := range everyday.Parse(name, string(text), backgroundTime) {
-			content := []byte(m.Content)
+		for i, m := range everyday.Parse(name, string(text), backgroundTime) {
+			ending := usualEndings[i%len(usualEndings)]
+			m.Sender = testEnding.ReplaceAllString(m.Sender, ending)
+			content := []byte(testEnding.ReplaceAllString(m.Content, ending))
 			proven := map[everyday.Proof][]string{everyday.Signed: {domainOf(readAuthor(content)), domainOf(m.Sender)}, everyday.BySPF: {domainOf(m.Sender)}}
 			one, err := r.read(ctx, content, m.Sender, proven[m.Proof]...)
 			if err != nil {
