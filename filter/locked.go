@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode"
 
 	"sluice/stream/unpack"
 )
@@ -21,10 +22,10 @@ func isNamedMacroFree(p *Part) (named bool) {
 		names = names[:1]
 	}
 	for _, name := range trimNames(names) {
-		switch ext := strings.ToLower(path.Ext(strings.TrimRight(name, ". "))); {
+		switch ext := strings.ToLower(path.Ext(strings.TrimRight(name, ". '"))); {
 		case ext == ".xlsx", ext == ".docx", ext == ".pptx":
 			named = true
-		case ext != "" && !strings.HasSuffix(ext, "?="): // no program opens a name that was cut, or not decoded
+		case strings.ContainsFunc(ext, unicode.IsLetter) && !strings.HasSuffix(ext, "?="): // no program opens a name that was cut, or not decoded
 			return false
 		}
 	}

@@ -29,13 +29,13 @@ func decideLocked(t *testing.T, message string, set policy.RuleSetting) float64 
 func TestLockedPackageCountsByItsName(t *testing.T) {
 	for want, params := range map[float64][]string{
 		2: {
-			`name=a.xlsx`, `name=A.DOCX`, `name="a.pptx. "`, `name=a.xlsm.xlsx`, `name=my wages.xlsx`,
+			`name=a.xlsx`, `name=A.DOCX`, `name="a.pptx. "`, `name=a.xlsm.xlsx`, `name=my wages.xlsx`, `name=05.2026 wages.xlsx`, `name='a.xlsx'`,
 			`name="=?utf-8?Q?L=C3=B6hne.xlsx?="`, `name="=?utf-8?B?TMO2aG5lLnhsc3g=?="`, `name*=utf-8''L%C3%B6hne%2Exlsx`,
 			`name*0="wages 1.5"; name*1=".xlsx"`, `name="=?utf-8?Q?L=C3=B6hne.xl?= =?utf-8?Q?sx?="`,
 		},
 		6.5: {
 			`name=a.xlsm`, `name=A.DOCM`, `name="a.xlsm. "`, `name=a.xlsb`, `name=a.doc`, `name=a.xls`, `name=a.rtf`, `name=a.xlsx.xlsm`,
-			`name=xlsx`, `no=name`, `name=a.xlsx; filename=a.xls`, `name=a.xls; filename=a.xlsx`, `name*=utf-8''a.xlsm%00.xlsx`,
+			`name=a.xlsm b.xlsx`, `name=xlsx`, `no=name`, `name=a.xlsx; filename=a.xls`, `name=a.xls; filename=a.xlsx`, `name*=utf-8''a.xlsm%00.xlsx`,
 		},
 	} {
 		for _, param := range params {

@@ -19,7 +19,7 @@ type fileAnchor struct{ domain, href string }
 func (p *page) classifyAnchor() boilerplate.Kind {
 	a := &p.anchor
 	kind, text := boilerplate.KindOf(a.href), bytes.TrimSpace(a.text)
-	hasOwnPicture := a.picture == large || a.picture == unsized && !a.icon
+	hasOwnPicture := a.picture == large || a.picture == unsized && (!a.icon || a.pictures > 1)
 	switch {
 	case kind != boilerplate.File:
 	case p.s.traits.plain == 0: // these programs write a text version first

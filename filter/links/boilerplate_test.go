@@ -16,12 +16,14 @@ func TestLargeFiles(t *testing.T) {
 	)
 	for _, c := range []struct{ plain, page, want string }{
 		{text, chip + "IMG_2231.MOV</a>", ""},
+		{text, chip + "house.skp</a>", ""},
 		{text, chip + "xkqzvbtrw.zip</a>", ""},
 		{text, oneDrive + "</a>" + oneDrive + "plan.pdf</a>", ""},
 		{text, mailDrop + "<div>Click to Download</div><div>a.mov</div><div>45 MB</div></a>", "links.redirector"},
 
 		{"", chip + "plan.pdf</a>", "links.picture"},
 		{"Verify your account, or it will be suspended within 24 hours.", chip + "plan.pdf</a>", "text.threat links.lone"},
+		{text, chip + `<img src="cid:1">plan.pdf</a>`, "links.picture"},
 		{text, drive + "Open</a>", "links.lone"},
 		{text, drive + "plan.html</a>", "links.lone"},
 		{text, chip + "</a>", "links.lone"},

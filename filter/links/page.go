@@ -44,7 +44,8 @@ type page struct {
 		long           bool        // text is cut
 		hidden, filled bool        // by its own style; with a picture or a visible character
 		picture        pictureSize // of its largest
-		icon           bool        // it has the picture of a mail program or virus scanner
+		pictures       int
+		icon           bool // one is that of a mail program or virus scanner
 	}
 	file     []byte      // the whole markup, if people open the page as a file
 	size     int         // octets of markup
@@ -253,6 +254,7 @@ func (p *page) tag(z *tokenizer) {
 	}
 	if p.anchor.open && z.depth == 0 && string(z.tag.get()) == "img" {
 		p.anchor.picture, p.anchor.filled = max(p.anchor.picture, p.styled.extent.classify()), true
+		p.anchor.pictures++
 	}
 	if z.kind&anchorKind == 0 || z.depth > 0 {
 		return
@@ -261,7 +263,7 @@ func (p *page) tag(z *tokenizer) {
 	if z.end {
 		p.unused()
 	} else if len(p.href) > 0 {
-		p.anchor.open, p.anchor.picture, p.anchor.icon, p.anchor.filled = true, noPicture, false, false
+		p.anchor.open, p.anchor.picture, p.anchor.pictures, p.anchor.icon, p.anchor.filled = true, noPicture, 0, false, false
 		p.anchor.hidden = !p.view.IsStopped() && (p.styled.Style.Hiding|p.styled.Hints.Hiding)&(css.Display|css.Visibility|css.Opacity) != 0
 		p.anchor.href, p.href = p.href, p.anchor.href[:0]
 	}

@@ -15,7 +15,7 @@ func TestKindOf(t *testing.T) {
 			"file://aka.ms/o0ukef", "https://lure.onelink.me/107872968", "https://mail.onelink.me/107872968?pid=a&af_web_dp=x",
 			"https://mail.onelink.me/107872968?pid=a&af_android_url=https://x.test/", "https://www.avast.com/sig-email?utm_term=https://x.test/",
 			"https://drive.google.com/file/d/1k/view?usp=sharing", "https://x.test#-my.sharepoint.com/:v:/g/personal/a/b",
-			"https://www.icloud.com/attachment/?u=https%3A%2F%2Fx.test%2F",
+			"https://1drv.ms/o/s!Ab", "https://www.icloud.com/attachment/?u=https%3A%2F%2Fx.test%2F",
 		},
 	} {
 		for _, url := range urls {

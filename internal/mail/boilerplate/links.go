@@ -80,6 +80,7 @@ func KindOf(url []byte) Kind {
 
 // fileName matches a name, and the size that Apple puts after it. Pages, programs and macros are left out.
 var fileName = regexp.MustCompile(`(?i)^[^/]+\.(mov|mp[34g]|m4[av]|avi|mkv|webm|wmv|mts|3gp|wav|flac|aiff?|jpe?g|png|gif|heic|tiff?|dng|cr[23]|nef|` +
+	`mpeg|m2ts|mxf|flv|ogg|opus|aac|wma|bmp|webp|heif|arw|raf|orf|rw2|raw|cdr|dcm|skp|rvt|ifc|obj|fbx|blend|numbers|ppsx|bz2|` +
 	`psd|ai|eps|indd|dwg|dxf|stl|ste?p|pdf|docx?|xlsx?|pptx?|od[pst]|key|pages|epub|csv|txt|log|zip|rar|7z|tar|t?gz|xz)[\s\pZ]*([\d.,]+[\s\pZ]*\pL+)?$`)
 
 // NamesFile reports whether the text of a link is what a program writes for a large file.
