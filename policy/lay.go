@@ -26,8 +26,7 @@ func (r *rules) of(name string) rule {
 		return rule{}
 	}
 	one := r.byName[name]
-	// These rules tag by their points, so that an allow list lifts the tag. The action "deliver" has to lift it too.
-	if one.acts && one.action == Deliver && (name == "encrypted.archive" || name == "encrypted.document") {
+	if one.acts && one.action == Deliver && tally.TagsByPoints(name) {
 		one.scored = true // with 0, unless a score is set
 	}
 	return one

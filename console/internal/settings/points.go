@@ -65,20 +65,29 @@ func (c *Pages) findRules(words string, changed map[string]bool) []string {
 
 func (c *Pages) makeRuleCard(name string, from layers) card {
 	rule, hint := catalog.Find(name), c.setup.Meaning(name)
-	points := field{Name: "rules." + name + ".score", Label: "Points", Kind: "number"}
-	if most := tally.FindMost(name, tally.SiteModel); most > 0 {
-		points.Value = formatPoints(&most)
-	} else if rule.Score != 0 { // else its module may compute them
-		points.Value = formatPoints(&rule.Score)
+	if rule.Points != "" {
+		hint += " " + strings.ReplaceAll(rule.Points, "`", "")
 	}
 	action := field{Name: "rules." + name + ".action", Label: "Action", Value: rule.Force.String(), Menu: ruleActions}
 	if slices.Contains([]policy.Class{policy.Ambiguous, policy.OverLimit, policy.Unscannable}, rule.Class) { // another setting decides
 		action.Value, action.Menu = "", append(makeMenu("", "Automatic"), ruleActions...)
 	}
-	isOff, isShadow := new(false), false
+	isOff, isShadow, delivers := new(false), false, false
 	for _, l := range from {
 		set := c.site.OwnLevel(l.owner).Rules[name]
 		isOff, isShadow = cmp.Or(set.Off, isOff), isShadow || set.Shadow
+		if set.Action != nil {
+			delivers = *set.Action == policy.Deliver
+		}
+	}
+	points := field{Name: "rules." + name + ".score", Label: "Points", Kind: "number"}
+	switch most := tally.FindMost(name, tally.SiteModel); {
+	case most > 0:
+		points.Value = formatPoints(&most)
+	case delivers && tally.TagsByPoints(name):
+		points.Value = "0"
+	case rule.Score != 0: // else its module may compute them
+		points.Value = formatPoints(&rule.Score)
 	}
 	if *isOff || isShadow {
 		hint += " This rule is off or in shadow mode, so it has no effect."

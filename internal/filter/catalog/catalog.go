@@ -31,6 +31,7 @@ type Rule struct {
 	Text    string // what it has found in a message, for staff: whole sentences
 	Setting string // the keys that govern it; the reference has them in brackets after Text
 	Note    string // what else the reference says: exceptions, the detail, how it scores
+	Points  string // what to know before setting its score; the console has it beside that field
 	Reason  *Reason
 	Gravity Gravity
 	Flags   Flags
@@ -177,7 +178,7 @@ func (r *Rule) Definition() string {
 	if r.Setting != "" {
 		text = strings.TrimSuffix(text, ".") + " (" + r.Setting + ")."
 	}
-	return strings.TrimSpace(text+" "+r.Note) + r.Terms().String()
+	return strings.TrimSpace(strings.TrimSpace(text+" "+r.Note)+" "+r.Points) + r.Terms().String()
 }
 
 // Terms returns the columns that say when the rule's points count.

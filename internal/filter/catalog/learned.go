@@ -29,7 +29,8 @@ var Replies = Table{
 // Starter has the rules of the module starter.
 var Starter = Table{
 	{Name: "learned.starter", Reason: likeKnownSpam, Text: "A stranger's text reads like spam to the model that ships with Sluice.",
-		Note: "Scores up to 5, and half of that for a reply, an authenticated formal demand or job application, bulk mail, mail from a private network or the recipient's domain, forwarded mail that links only to its sender, and mail that links to its authenticated sender, only to the recipient, or to more than two sites. Bulk mail and links earn no half if a few links all lead into a domain that has nothing to do with its sender's name. Words that `text.sales`, `text.pitch`, `text.callback`, `text.threat` or `text.survey` have counted do not count again, if From is authenticated and its name fits its address. Nor does a firm's lone link to a form, to a meeting or from a sending service, or a form in a circular by Bcc. Never tags alone, and never counts up to `reject`. Only the greater of it and `learned.score` counts; `learned.good` silences it. A setting up to 5 is a cap; a higher one replaces the points."},
+		Note:   "Scores up to 5, and half of that for a reply, an authenticated formal demand or job application, bulk mail, mail from a private network or the recipient's domain, forwarded mail that links only to its sender, and mail that links to its authenticated sender, only to the recipient, or to more than two sites. Bulk mail and links earn no half if a few links all lead into a domain that has nothing to do with its sender's name. Words that `text.sales`, `text.pitch`, `text.callback`, `text.threat` or `text.survey` have counted do not count again, if From is authenticated and its name fits its address. Nor does a firm's lone link to a form, to a meeting or from a sending service, or a form in a circular by Bcc. Never tags alone, and never counts up to `reject`. Only the greater of it and `learned.score` counts; `learned.good` silences it.",
+		Points: "A setting up to 5 is a cap; a higher one replaces the points."},
 	ignoredFailure("starter.failed"),
 }
 
@@ -51,7 +52,8 @@ var LLM = Table{
 // Learned has the rules of the module learned.
 var Learned = Table{
 	{Name: "learned.score", Reason: likeKnownSpam, Text: "The message resembles the spam that the filter has learned from.",
-		Note: "It is more like your spam than like good mail, and the starter model's reading adds or takes points. Scores up to 5, or up to 7 once the model has proven itself. Up to 2 for a sender that people have made known. Never up to `reject`. With `learned.model`, 3 or 5. A setting up to 7 (5 with `learned.model`) is a cap; a higher one replaces the points."},
+		Note:   "It is more like your spam than like good mail, and the starter model's reading adds or takes points. Scores up to 5, or up to 7 once the model has proven itself. Up to 2 for a sender that people have made known. Never up to `reject`. With `learned.model`, 3 or 5.",
+		Points: "A setting up to 7 (5 with `learned.model`) is a cap; a higher one replaces the points."},
 	{Name: "learned.good", Reason: likeGoodMail, Text: "The message looks less like spam than most of your good mail.", Note: "Scores -2, and only for a known sender unless `learned.model` is set."},
 	ignoredFailure("learned.failed"),
 }

@@ -36,6 +36,12 @@ func FindMost(rule string, by Source) float64 {
 	return 0
 }
 
+// TagsByPoints reports whether a rule has points in place of the action "tag", so that an allow entry lifts the tag.
+// The action "deliver" has to lift it too, and makes 0 the rule's default.
+func TagsByPoints(rule string) bool {
+	return rule == "encrypted.archive" || rule == "encrypted.document"
+}
+
 // ToGrains converts points; NaN is 0.
 func ToGrains(points float64) Grains {
 	if math.IsNaN(points) {

@@ -118,3 +118,8 @@ func TestRulePointsShowAModelsMost(t *testing.T) {
 	startModelSite(t, "").operator().see("GET /settings/tenant:?section=points&q=learned.",
 		`name="was.rules.learned.starter.score" value="5"`, `name="was.rules.learned.score.score" value="7"`)
 }
+
+func TestRulePointsShowThatDeliverTakesThemOff(t *testing.T) {
+	startModelSite(t, "rules: {encrypted.archive: {action: deliver}}").operator().see("GET /settings/tenant:?section=points&q=encrypted.",
+		`name="was.rules.encrypted.archive.score" value="0"`, `name="was.rules.encrypted.document.score" value="2"`, "6.5 points if that may hide")
+}
