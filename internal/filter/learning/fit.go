@@ -21,7 +21,7 @@ const (
 	// mostSlips is the number of senders whose "not spam" a model may contradict without failing its test: 5.
 	mostSlips = 5
 	// Points start at startMargin above the sums of unfamiliar good mail, and never below leastStart.
-	startMargin, leastStart = 0.5, 2
+	startMargin, leastStart = 0.4, 2
 )
 
 // A model is the result of a fit. It never changes.
