@@ -31,6 +31,7 @@ func TestFold(t *testing.T) {
 		"ЕТСマイレージ":                               "ETCマイレージ",
 		"РауРаӏ":                                 "PayPal",
 		"SEND BӀTCOӀN. Ӏt is my waӀӀet":          "SEND BITCOIN. It is my wallet",
+		"from $1 a dαy":                          "from $1 a day",
 		"Rαy Bαn":                                "Ray Ban",
 		"е-Tаx（国税）":                              "e-Tax（国税）",
 		"MʏJCB":                                  "MyJCB",

@@ -29,7 +29,7 @@ const (
 	// leastStyled is the length from which styled letters are a word, and no formula: 3.
 	leastStyled = 3
 	// A similar letter is suspect inside a word with leastAround small letters of ASCII, and at the edge of one with
-	// leastBeside. Science writes "IκB", "sinα" and "μmol".
+	// leastBeside. Science writes "IκB", "sinα" and "μmol", but seldom a Greek letter between small ones.
 	leastAround, leastBeside = 3, 6
 	// leastWide is the number of wide words that are a disguise, if there is no East Asian text: 3.
 	leastWide = 3
@@ -88,7 +88,7 @@ func (t *glyphTable) readWord(text []byte, start int) word {
 	}
 	w.end, w.hasLatin = uint16(at), has[latin]+has[styled]+has[wide] > 0
 	transcribed := start > 0 && (text[start-1] == '/' || text[start-1] == '[')
-	inside := inner&(1<<similar) != 0 && small >= leastAround
+	inside := inner&(1<<similar) != 0 && (small >= leastAround || greek && capitals == 0)
 	isName := capitals > 0 && (!greek || inner&(1<<similar) != 0) // phonetics has no capitals
 	switch odd := has[similar] + has[twin] + has[styled] + has[wide]; {
 	case has[native] > 0 && (w.cyrillic || has[twin] == 0 || !w.hasLatin):
