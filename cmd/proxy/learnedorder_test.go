@@ -32,7 +32,7 @@ func TestScoreIsTheSameWhicheverAnswerComesLast(t *testing.T) {
 		domain := fmt.Sprintf("offer%d.com", i)
 		m := everyday.Message{Sender: "a@" + domain, Proof: everyday.Signed, Content: write(domain, true, 200+i)}
 		header := s.send(m, domain+".list.test. 0 A 127.0.0.2", fmt.Sprintf(late, domain)+" late")
-		if !strings.Contains(header, "X-Spam-Score: 9.9") || !strings.Contains(header, "dnsbl.links") {
+		if !strings.Contains(header, "score=9.90") || !strings.Contains(header, "dnsbl.links") {
 			t.Errorf("%s answers last:\n%s", fmt.Sprintf(late, domain), header)
 		}
 	}

@@ -38,7 +38,7 @@ func TestNotSpamStillTeaches(t *testing.T) {
 		m := fit(t.Context(), noBackground, good, spam)
 		return m.weights.sum(&wanted.features) - m.start
 	}
-	if before, after := count(good), count(append(good, wanted)); before-after < strangerPoints {
+	if before, after := count(good), count(append(good, wanted)); before-after < mostPull/2 {
 		t.Errorf("%.1f above the start before the report, and %.1f after it", before, after)
 	}
 }
