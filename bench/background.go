@@ -91,11 +91,11 @@ func readAuthor(message []byte) string {
 	return lastAddress(h.first("from"))
 }
 
-// Written messages are read with the endings of real domains. A model would excuse them all by ".test", and learn little
-// about real mail of their kind.
+// Most written messages are read with the endings of real domains. A model would excuse them all by ".test", and learn little
+// about real mail of their kind. Some keep it, as the everyday mail on which "sluice learn" tries a model has it too.
 var (
 	testEnding   = regexp.MustCompile(`\.test\b`)
-	usualEndings = []string{".com", ".net", ".com", ".org", ".com", ".de", ".com"}
+	usualEndings = []string{".com", ".net", ".test", ".org", ".com", ".de", ".com"}
 )
 
 // readWritten returns the texts in a folder's good-*.tsv, and the whole messages in its *.txt.
