@@ -131,14 +131,12 @@ var present = filter.NewTopic[struct{}]()
 // Finish subscribes only now, so that all other modules have heard of the sender before it is placed.
 func (s *scanner) Finish(context.Context) error {
 	Found.Subscribe(s.channel, s.publishPlacing)
-	topic := stated
 	if s.module.Alone {
-		topic = Found
+		for _, i := range s.module.Noted {
+			filter.Identities.Publish(s.channel, i)
+		}
+		Found.Publish(s.channel, s.identifyByHeader())
 	}
-	for _, i := range s.module.Noted {
-		filter.Identities.Publish(s.channel, i)
-	}
-	topic.Publish(s.channel, s.identifyByHeader())
 	return nil
 }
 
@@ -157,7 +155,11 @@ func (s *scanner) identifyByHeader() Sender {
 }
 
 // IsReady returns false if the scanner publishes on Found, which must follow the Finish of those that read content.
-func (s *scanner) IsReady() bool { return !s.module.Alone }
+// It states the author first, as the time for scanning may be over before that Finish.
+func (s *scanner) IsReady() bool {
+	stated.Publish(s.channel, s.identifyByHeader())
+	return !s.module.Alone
+}
 
 func (*scanner) Write([]byte)                  {}
 func (*scanner) OpenPart(*filter.Part)         {}

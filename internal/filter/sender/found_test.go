@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"sluice/filter"
 )
@@ -86,4 +87,20 @@ func FuzzHeader(f *testing.F) {
 			t.Errorf("%+v without any proof", s)
 		}
 	})
+}
+
+func TestAuthorIsKnownAfterTheTimeForScanning(t *testing.T) {
+	chain, err := filter.New(filter.Entry{Module: filter.Content{}}, Module{Alone: true}.Entry())
+	if err != nil {
+		t.Fatal(err)
+	}
+	visit := chain.Visit()
+	defer visit.Close()
+	run := visit.Begin(t.Context(), filter.Envelope{})
+	defer run.Close()
+	run.Open(nil)
+	run.Write([]byte("From: ann@x.test\r\n\r\nHello\r\n"))
+	if run.FinishBy(t.Context(), time.Unix(1, 0)); OfRun(run).Author != "ann@x.test" {
+		t.Errorf("%+v", OfRun(run))
+	}
 }
