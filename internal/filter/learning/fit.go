@@ -85,7 +85,8 @@ func fit(ctx context.Context, bg backgroundFunc, good, spam []*example) *model {
 	sortByID(all)
 	m.weights = new(weights)
 	var unfamiliar []float64
-	taught := slices.Concat(all, listGoodForms(all), bg().whole, listGoodForms(bg().whole), bg().others)
+	own := removeRetired(all, bg().retired)
+	taught := slices.Concat(own, listGoodForms(own), bg().whole, listGoodForms(bg().whole), bg().others)
 	w, heard := new(weights), hearing{reports: map[uint64]dispute{}}
 	for fold := range uint64(folds) {
 		clear(w[:])

@@ -42,3 +42,14 @@ func TestNotSpamStillTeaches(t *testing.T) {
 		t.Errorf("%.1f above the start before the report, and %.1f after it", before, after)
 	}
 }
+
+func TestRulesInEarlierExamplesTeachNothing(t *testing.T) {
+	rule := newKey(usualKey).index(hashFact(findingName, "links.lone"))
+	bg := func() backgroundMail { return backgroundMail{retired: usualBackground().retired} }
+	good := makeExamples(0, 40, knownMail, nil)
+	earlier := makeExamples(1000, 40, tagged, func(_ int, x *example) { x.list, x.sizes[buildGroup] = append(x.list, rule), 1 })
+	want := fit(t.Context(), bg, good, makeExamples(1000, 40, tagged, nil))
+	if got := fit(t.Context(), bg, good, earlier); *got.weights != *want.weights || earlier[0].sizes[buildGroup] != 1 {
+		t.Errorf("the rule weighs %v, and the stored example has %v features", got.weights[1][rule], earlier[0].sizes)
+	}
+}

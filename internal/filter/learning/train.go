@@ -4,7 +4,9 @@ import (
 	"context"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 
+	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/learning/background"
 )
 
@@ -22,7 +24,10 @@ const (
 // site without a model spends nothing on them.
 type backgroundFunc func() backgroundMail
 
-type backgroundMail struct{ whole, others []*example } // see background.Read
+type backgroundMail struct {
+	whole, others []*example // see background.Read
+	retired       []uint16   // the indexes of the rules that are catalog.NoFeature
+}
 
 func noBackground() backgroundMail { return backgroundMail{} }
 
@@ -46,7 +51,30 @@ func (k *key) hashBackground() (b backgroundMail) {
 	if err != nil {
 		panic(err) // a test has read the same octets
 	}
+	for _, name := range slices.Sorted(slices.Values(catalog.ListIncoming())) {
+		if catalog.Find(name).Has(catalog.NoFeature) {
+			b.retired = append(b.retired, k.index(hashFact(findingName, name)))
+		}
+	}
 	return b
+}
+
+// removeRetired returns the examples without some features of their build. Version 0.7.0 has stored files with rules that
+// neither the background nor arriving mail has, and a model would tell spam by these.
+func removeRetired(all []*example, retired []uint16) []*example {
+	isRetired := func(i uint16) bool { return slices.Contains(retired, i) }
+	all = slices.Clone(all)
+	for i, x := range all {
+		text, rest := x.list[:x.sizes[textGroup]], x.list[x.sizes[textGroup]:]
+		build, markup := rest[:x.sizes[buildGroup]], rest[x.sizes[buildGroup]:]
+		if yieldNowAndThen(i); slices.ContainsFunc(build, isRetired) {
+			build = slices.DeleteFunc(slices.Clone(build), isRetired)
+			bare := *x
+			bare.list, bare.sizes[buildGroup] = slices.Concat(text, build, markup), uint16(len(build))
+			all[i] = &bare
+		}
+	}
+	return all
 }
 
 // listGoodForms returns the good examples without their text. Where spam is built alike, a model would otherwise blame
