@@ -95,10 +95,10 @@ func TestContentIsUnstuffed(t *testing.T) {
 // A guesser is a model that gives all mail 20 mild points.
 type guesser struct{}
 
-func (guesser) Name() string { return "learned" }
+func (guesser) Name() string { return "guess" }
 
 func (guesser) CheckSender(_ context.Context, _ *filter.Session, _ *filter.Envelope, ch *filter.Channel) {
-	ch.Publish(policy.Finding{Rule: "learned.score", Score: 20, Mild: true})
+	ch.Publish(policy.Finding{Rule: "guess.score", Score: 20, Mild: true})
 }
 
 // The history has the points that have counted, and both must give the same reason.

@@ -109,7 +109,7 @@ func TestLLMOnAndOffAtARunningHost(t *testing.T) {
 	h.wantUnchanged(on)
 	wantWords(t, h.mustSetup(Answers{}, true, ""), "stays as it is")
 
-	server.Follow(llmtest.Fail(http.StatusBadGateway, ""))
+	server.Follow(llmtest.Fail(http.StatusInternalServerError, ""))
 	wantWords(t, h.mustChange(Answers{LLMURL: no}, true), "No language model is asked")
 	h.wantUnchanged(before)
 }

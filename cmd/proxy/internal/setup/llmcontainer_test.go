@@ -26,7 +26,7 @@ func (h *fakeHost) start(variables ...string) (m *UntestedLLM, isOn bool) {
 
 func TestContainerStartsWithoutItsLLMAndKeepsTrying(t *testing.T) {
 	h := newContainer(t)
-	server, script := llmtest.Start(t, llmtest.Fail(http.StatusBadGateway, "")), answerRightly(t, firstKey)
+	server, script := llmtest.Start(t, llmtest.Fail(http.StatusInternalServerError, "")), answerRightly(t, firstKey)
 	variables := []string{"SETUP_STORE=settings", "SETUP_LLM_URL=" + server.URL, "SETUP_LLM_MODEL=a", "SETUP_LLM_KEY=" + h.writeKey(firstKey)}
 	m, isOn := h.start(variables...)
 	if isOn || len(server.Excerpts()) > 0 {
@@ -38,7 +38,7 @@ func TestContainerStartsWithoutItsLLMAndKeepsTrying(t *testing.T) {
 		switch pauses = append(pauses, pause); len(pauses) {
 		case 2: // it fails at every other request
 			server.Follow(func(w http.ResponseWriter, r llmtest.Request) {
-				[]llmtest.Script{script, llmtest.Fail(http.StatusBadGateway, "")}[requests.Add(1)%2](w, r)
+				[]llmtest.Script{script, llmtest.Fail(http.StatusInternalServerError, "")}[requests.Add(1)%2](w, r)
 			})
 		case 3:
 			server.Follow(script)
