@@ -64,7 +64,7 @@ func (d *detectRun) fitModels(ctx context.Context, s *stage, nobodyKnown bool) e
 	for _, p := range s.pods {
 		p.config.Extra = settings
 		// The first wait is for reports, which a pod enters after it has answered.
-		if err := cmp.Or(p.awaitIdle(ctx), p.reload(ctx, d.env), p.awaitIdle(ctx)); err != nil {
+		if err := cmp.Or(p.awaitSleep(ctx), p.reload(ctx, d.env), p.awaitSleep(ctx)); err != nil {
 			return fmt.Errorf("fit: %w", err)
 		}
 	}
@@ -95,8 +95,8 @@ func (d *pod) reload(ctx context.Context, e *env) error {
 // idleLooks is how often in a row all threads must be seen asleep: 8. Work can pass between two while they are read.
 const idleLooks = 8
 
-// awaitIdle waits until the process has nothing to compute. A thread that waits for a processor is not asleep.
-func (p *process) awaitIdle(ctx context.Context) error {
+// awaitSleep waits until the process has nothing to compute. A thread that waits for a processor is not asleep.
+func (p *process) awaitSleep(ctx context.Context) error {
 	for looks := 0; looks < idleLooks; looks++ {
 		threads, err := readStats(fmt.Sprintf("/proc/%d/task/*/stat", p.pid()))
 		if err != nil {
