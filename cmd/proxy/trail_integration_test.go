@@ -27,8 +27,12 @@ func TestRsyslogForwardsTheTrail(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer receiver.Close()
-	_, recipe, _ := strings.Cut(proxytest.ReadFile(t, "../../docs/troubleshooting.md"), "# /etc/rsyslog.d/sluice.conf\n")
-	recipe, _, _ = strings.Cut(recipe, "```")
+	readPart := func(name string) string {
+		_, part, _ := strings.Cut(proxytest.ReadFile(t, "../../docs/"+name), "# /etc/rsyslog.d/sluice.conf\n")
+		part, _, _ = strings.Cut(part, "```")
+		return part
+	}
+	recipe := readPart("monitoring.md") + readPart("reference/log.md")
 	socket, ids, conf := filepath.Join(folder, "log"), filepath.Join(folder, "ids"), filepath.Join(folder, "rsyslog.conf")
 	recipe = strings.NewReplacer("siem.example.test", "127.0.0.1", `"514"`, fmt.Sprintf(`"%d"`, receiver.Addr().(*net.TCPAddr).Port),
 		"/usr/local/sbin/remove-late-spam", "/usr/bin/tee "+ids).Replace(recipe)

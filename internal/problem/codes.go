@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// A Code names a kind of problem. Programs rely on it, so it never changes. docs/monitoring.md explains each.
+// A Code names a kind of problem. Programs rely on it, so it never changes. docs/reference/problems.md explains each.
 type Code string
 
 const (

@@ -34,7 +34,7 @@ func TestMerge(t *testing.T) {
 
 func TestCodesFitAlertsAndManual(t *testing.T) {
 	alerts, _ := os.ReadFile("../../deploy/alerts/sluice.yaml")
-	page, _ := os.ReadFile("../../docs/monitoring.md")
+	page, _ := os.ReadFile("../../docs/reference/problems.md")
 	for code, k := range kinds {
 		wait := fmt.Sprint(k.wait.Minutes(), " min")
 		if k.wait == 0 {
@@ -43,7 +43,7 @@ func TestCodesFitAlertsAndManual(t *testing.T) {
 			wait = fmt.Sprint(k.wait.Hours(), " h")
 		}
 		if !regexp.MustCompile(fmt.Sprintf("(?m)^\\| `%s` .*\\| %s[^|]* \\| %s \\|$", code, k.severity, wait)).Match(page) {
-			t.Errorf("monitoring.md has no row for %s: %s, %s", code, k.severity, wait)
+			t.Errorf("reference/problems.md has no row for %s: %s, %s", code, k.severity, wait)
 		}
 		_, rule, found := strings.Cut(string(alerts), "alert: "+k.alert+"\n")
 		rule, _, _ = strings.Cut(rule, "alert: ")

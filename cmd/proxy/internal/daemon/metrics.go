@@ -157,7 +157,7 @@ var metricDocs = []metricDoc{
 	{"sluice_detours_remembered_total", "counter", "", "The earlier name of sluice_notes_total for kind detour and result stored."},
 	{"sluice_detours_taken_total", "counter", "", "Messages sent to the server, or with the tags, that an earlier attempt chose."},
 	{"sluice_marks_missed_total", "counter", "", "Messages larger than the window that were delivered with other tags than their last judgement wanted."},
-	{"sluice_problem", "gauge", "code", "1 while this pod has a problem with this code; up to 20 s old. docs/monitoring.md lists the codes."},
+	{"sluice_problem", "gauge", "code", "1 while this pod has a problem with this code; up to 20 s old. docs/reference/problems.md lists the codes."},
 	{"sluice_digests_failing", "gauge", "", "1 while this pod's digests are held up, or no server takes them. The status page says why."},
 	{"sluice_directories", "gauge", "", "Tenants with ldap. Every pod counts all of them."},
 	{"sluice_directories_failing", "gauge", "", "Those whose last sync has failed, has dropped too many mailboxes, or is overdue. The status page names them."},
