@@ -29,8 +29,8 @@ var Replies = Table{
 // Starter has the rules of the module starter.
 var Starter = Table{
 	{Name: "learned.starter", Reason: likeKnownSpam, Text: "A stranger's text reads like spam to the model that ships with Sluice.",
-		Note:   "Scores up to 5, and half of that for a reply, an authenticated formal demand or job application, bulk mail, mail from a private network or the recipient's domain, forwarded mail that links only to its sender, and mail that links to its authenticated sender, only to the recipient, or to more than two sites. Bulk mail and links earn no half if a few links all lead into a domain that has nothing to do with its sender's name. Words that `text.sales`, `text.pitch`, `text.callback`, `text.threat` or `text.survey` have counted do not count again, if From is authenticated and its name fits its address. Nor does a firm's lone link to a form, to a meeting or from a sending service, or a form in a circular by Bcc. Never tags alone, and never counts up to `reject`. Only the greater of it and `learned.score` counts; `learned.good` silences it.",
-		Points: "A setting up to 5 is a cap; a higher one replaces the points."},
+		Note:   "Scores up to 5, and less for replies, newsletters and receipts. Never tags a message alone.",
+		Points: "If you set a score of up to 5, the rule counts at most that score. A higher score counts in place of the model's points."},
 	ignoredFailure("starter.failed"),
 }
 
@@ -38,12 +38,12 @@ var Starter = Table{
 var LLM = Table{
 	{Name: "llm.fraud", Force: policy.Tag, Class: policy.Sender, Reason: fraudToModel, Gravity: Phishing,
 		Text: "A language model took the message for phishing, a scam or extortion.",
-		Note: "If this rule and `llm.spam` are off for a recipient, nothing of the message is sent."},
+		Note: "If this rule and `llm.spam` are off for a recipient, nothing of the message is sent to the model."},
 	{Name: "llm.spam", Force: policy.Tag, Class: policy.Sender, Reason: spamToModel, Text: "A language model took the message for unsolicited advertising."},
 	{Name: "llm.bulk", Class: policy.Sender, Reason: bulkToModel, Gravity: Slight, Text: "A language model took the message for a newsletter of a real organisation.",
 		Note: "Has no effect unless you set a score or an action."},
 	{Name: "llm.good", Class: policy.Sender, Reason: goodToModel, Gravity: Slight, Text: "A language model took the message for good mail.",
-		Note: "If you give it a negative score, mail that this could save is asked about too."},
+		Note: "If you give this rule a negative score, the model also reads mail that this score could bring below a threshold."},
 	{Name: "llm.unsure", Class: policy.Sender, Reason: unsureModel, Gravity: Slight, Text: "A language model could not tell what the message is.",
 		Note: "Has no effect unless you set a score or an action."},
 	ignoredFailure("llm.failed"),
@@ -52,8 +52,8 @@ var LLM = Table{
 // Learned has the rules of the module learned.
 var Learned = Table{
 	{Name: "learned.score", Reason: likeKnownSpam, Text: "The message resembles the spam that the filter has learned from.",
-		Note:   "It is more like your spam than like good mail, and the starter model's reading adds or takes points. Scores up to 5, or up to 7 once the model has proven itself. Up to 2 for a sender that people have made known. Never up to `reject`. With `learned.model`, 3 or 5.",
-		Points: "A setting up to 7 (5 with `learned.model`) is a cap; a higher one replaces the points."},
+		Note:   "Scores up to 5, or up to 7 once the model has learned enough.",
+		Points: "If you set a score of up to 7 (5 with `learned.model`), the rule counts at most that score. A higher score counts in place of the model's points."},
 	{Name: "learned.good", Reason: likeGoodMail, Text: "The message looks less like spam than most of your good mail.", Note: "Scores -2, and only for a known sender unless `learned.model` is set."},
 	ignoredFailure("learned.failed"),
 }
@@ -81,7 +81,7 @@ var Reports = Table{
 		Text: "Staff have reported a copy of this message as spam.", Note: "The detail is the report's id."},
 	{Name: "reports.demoted", Local: true, Reason: demoted,
 		Text: "The sender would be a known one, but its mail was reported. What it loses by that does not get the message rejected.",
-		Note: "A detail names a rule in the message's favour that it has lost."},
+		Note: "The detail names a rule that would otherwise have counted in the message's favour."},
 	{Name: "reports.failed", Reason: unchecked, Flags: Failure, Text: "The module failed, so the message has no receipt, and no report tags it.",
 		Note: "Has no other effect unless you set a score or an action."},
 }
