@@ -3,7 +3,7 @@
 //	findings --> Sieve.Sift: excuses, common causes, caps --> Count: settings, other filters, reports, models --> score
 //
 // Package filter sifts, as those steps are the same for all recipients, and the models read their result. Package policy
-// counts, with each recipient's settings. docs/policy.md has the steps in the same order.
+// counts, with each recipient's settings. docs/reference/scoring.md has the steps in the same order.
 package tally
 
 import "math"
