@@ -373,14 +373,14 @@ func TestManyFilesDoNotFlood(t *testing.T) {
 	}
 }
 
-func TestReadmeHasTheList(t *testing.T) {
-	text, err := os.ReadFile("README.md")
+func TestManualHasTheList(t *testing.T) {
+	text, err := os.ReadFile("../../docs/reference/policy.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, word := range slices.Concat(defaultExtensions(), attachedExtensions(), defaultTypes()) {
 		if !strings.Contains(string(text), word) {
-			t.Errorf("README.md does not list %s", word)
+			t.Errorf("docs/reference/policy.md does not list %s", word)
 		}
 	}
 }
