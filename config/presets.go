@@ -25,7 +25,7 @@ type preset struct {
 const (
 	spamhausTerms  = "Free for low-volume, non-commercial use, not through public resolvers. Others need a key of its Data Query Service (DQS)."
 	spamhausPage   = "https://docs.spamhaus.com/datasets/docs/source/10-data-type-documentation/datasets/040-zones.html"
-	abusixTerms    = "Needs an account, and is charged by the number of queries. Rejections should have the list's own text, as they do here."
+	abusixTerms    = "Needs an account, and is charged by the number of queries. Abusix asks that rejections quote its text, which Sluice does automatically."
 	abusixPage     = "https://docs.abusix.com/docs/guardian-mail/production-zones"
 	mailspikeTerms = "Free up to 100,000 messages and 100,000 queries a day."
 	mailspikePage  = "https://mailspike.org/usage.html"
