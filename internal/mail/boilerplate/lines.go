@@ -35,24 +35,41 @@ var entries = sync.OnceValue(func() map[string]entry {
 	return byWord
 })
 
+// firstShapes has a bit for the shape of each word that can begin a line. Nearly all other words need no look-up then.
+var firstShapes = sync.OnceValue(func() *[256]uint64 {
+	var shapes [256]uint64
+	for word := range entries() {
+		shapes[word[0]] |= hashShape([]byte(word))
+	}
+	return &shapes
+})
+
+// hashShape returns a bit that depends on the length and the last octet of a word.
+func hashShape(word []byte) uint64 { return 1 << (uint(7*len(word)+int(word[len(word)-1])) % 64) }
+
 // Remove deletes the programs' lines from text, in place. text is in lower case, with blanks between its words. Only
 // listed words are deleted, so a sender can hide none of his own.
 func Remove(text []byte) []byte {
-	kept, known := text[:0], entries()
+	shapes := firstShapes()
+	kept, unmoved := text[:0], text
 	for len(text) > 0 {
 		word, rest := cutWord(text)
-		longest := 0
-		for _, line := range known[string(word)].begins {
-			longest = max(longest, match(line, text))
-		}
-		if longest > 0 {
-			rest = text[longest:]
-		} else {
-			kept = append(kept, text[:len(text)-len(rest)]...)
+		if len(word) > 0 && shapes[word[0]]&hashShape(word) != 0 {
+			if n := matchLongest(entries()[string(word)].begins, text); n > 0 {
+				kept = append(kept, unmoved[:len(unmoved)-len(text)]...)
+				unmoved, rest = text[n:], text[n:]
+			}
 		}
 		text = rest
 	}
-	return kept
+	return append(kept, unmoved...)
+}
+
+func matchLongest(lines [][]string, text []byte) (longest int) {
+	for _, line := range lines {
+		longest = max(longest, match(line, text))
+	}
+	return longest
 }
 
 // match returns the length of line at the beginning of text, or 0.

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+
+	"sluice/internal/parse/byteset"
 )
 
 // A Kind says why a program adds an address. It is empty for all other addresses.
@@ -42,6 +44,20 @@ var addresses = sync.OnceValue(func() map[string][]address {
 	return byHost
 })
 
+// An ending is the last octets of a host, as many as the shortest listed one has.
+type ending [6]byte
+
+// endings has those of the listed hosts. It turns most of a newsletter's links away before their host is read.
+var endings = sync.OnceValue(func() map[ending]bool {
+	set := map[ending]bool{}
+	for host := range addresses() {
+		set[ending([]byte(host[len(host)-len(ending{}):]))] = true
+	}
+	return set
+})
+
+var hostEnd = byteset.Of("/?")
+
 // splitRows returns the fields of each line that is neither blank nor a comment.
 func splitRows(text string) (rows [][]string) {
 	for line := range strings.Lines(text) {
@@ -58,13 +74,13 @@ var hostPrefix = regexp.MustCompile(`^[\pL\d-]+(?:(-my\.)|\.www\.)`)
 
 // KindOf returns the kind of an address as it is written. Programs disguise nothing, so no other spelling counts.
 func KindOf(url []byte) Kind {
-	scheme, url, _ := bytes.Cut(url, []byte("://"))
-	if string(scheme) != "https" && string(scheme) != "http" {
-		return ""
+	url, isWeb := bytes.CutPrefix(url, []byte("https://"))
+	if !isWeb {
+		url, isWeb = bytes.CutPrefix(url, []byte("http://"))
 	}
-	end := bytes.IndexAny(url, "/?")
-	if end < 0 {
-		end = len(url)
+	end := hostEnd.Find(url)
+	if !isWeb || end < len(ending{}) || !endings()[ending(url[end-len(ending{}):])] {
+		return ""
 	}
 	host, rest := bytes.TrimPrefix(url[:end], []byte("www.")), bytes.TrimPrefix(url[end:], []byte("/"))
 	if bytes.Contains(host, []byte("-my.")) || bytes.Contains(host, []byte(".www.")) {
