@@ -98,7 +98,7 @@ type Level struct {
 	Greylist    Greylist               `key:"greylist" doc:"Defers mail of new senders until they try again. See checks.md#greylisting."`
 	SubjectMark *string                `key:"subject_mark" doc:"Text put before the subject of tagged mail. This changes the message. Empty: no prefix."`
 	Contact     string                 `key:"contact" doc:"Shown to senders of rejected mail: your email address or a web page, in ASCII. Everybody can write to this address, as to postmaster."`
-	Quarantine  string                 `key:"quarantine" doc:"Name of the route for quarantined mail. Or sender: the mail stays with its sender, who tries again until a person releases it. Or vault: it is quarantined in the vault, and a release delivers it at once. Unset: such mail is deferred."`
+	Quarantine  string                 `key:"quarantine" doc:"Name of the route for quarantined mail. Or sender: the mail stays with its sender, who tries again until a person releases it. Or vault: it is quarantined in the vault, and a release delivers it at once. A threshold or action that quarantines needs this key."`
 	Copies      *bool                  `key:"copies" doc:"Keep a sealed copy of delivered mail in the vault, to search and restore. Unset at all levels: false."`
 	Ambiguity   policy.AmbiguityPolicy `key:"ambiguity" oneof:"scan|reject" doc:"Content that mail clients read in different ways: scan every reading, or reject it. Unset at all levels: scan."`
 	OverLimit   policy.OverLimitPolicy `key:"over_limit" oneof:"reject|tag|accept" doc:"Content larger than the limits for unpacking. Unset at all levels: reject."`

@@ -30,7 +30,7 @@ var (
 var foreignNames = strings.Fields(`
 	force_actions --force-conflicts --max-children --reuse-key
 	dns_sd_configs milter_headers reject_sender_login_mismatch relay_clientcerts remove_headers rules.name
-	smtp_rcpt_timeout soft_bounce whitelist_from_rcvd
+	sieve_pipe_bin_dir smtp_rcpt_timeout soft_bounce vsz_limit whitelist_from_rcvd
 `)
 
 // readCode returns a page's blocks of code and its spans in backticks, each command on one line.
@@ -66,14 +66,18 @@ func readSources(t *testing.T) map[string]string {
 }
 
 // A block with routes, and a host name or listeners, is meant to be copied as a whole file.
+func isWholeConfiguration(text string) bool {
+	has := func(key string) bool { return strings.Contains("\n"+text, "\n"+key+":") }
+	return has("routes") && (has("hostname") || has("listeners"))
+}
+
 func TestWholeConfigurationsInPages(t *testing.T) {
 	smtptest.Unraced(t, "one goroutine reads documents")
-	routes, host := regexp.MustCompile(`(?m)^routes:`), regexp.MustCompile(`(?m)^(hostname|listeners):`)
 	var found []string
 	for _, path := range pages(t) {
 		blocks, _ := readCode(t, path)
 		for _, text := range blocks {
-			if !routes.MatchString(text) || !host.MatchString(text) {
+			if !isWholeConfiguration(text) {
 				continue
 			}
 			found = append(found, filepath.Base(path))
@@ -84,6 +88,44 @@ func TestWholeConfigurationsInPages(t *testing.T) {
 	}
 	if len(found) < 6 || !slices.Contains(found, "install.md") {
 		t.Errorf("found only those of %v", found)
+	}
+}
+
+// Pasting an example whose key is in setup's file is an error, so the key's line says how to merge it.
+func TestExamplesSayWhereTheyGo(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine reads documents")
+	written, found := page(t, "internal/setup/sluice.yaml.tmpl"), 0
+	topKey := regexp.MustCompile(`(?m)^([a-z_]+:).*`)
+	for _, path := range pages(t) {
+		if folder := filepath.Base(filepath.Dir(path)); folder != "docs" && folder != "mail-servers" {
+			continue
+		}
+		for _, block := range codeBlock.FindAllStringSubmatch(page(t, path), -1) {
+			if block[1] != "yaml" || isWholeConfiguration(block[2]) {
+				continue
+			}
+			for _, m := range topKey.FindAllStringSubmatch(block[2], -1) {
+				found++
+				if strings.Contains(written, "\n"+m[1]) && !strings.Contains(m[0], "setup's") {
+					t.Errorf(`%s: %q needs "# replace setup's line" or "# add to setup's section"`, path, m[0])
+				}
+			}
+		}
+	}
+	if found < 50 {
+		t.Errorf("found only %d", found)
+	}
+}
+
+func TestHowItWorksShowsARealScan(t *testing.T) {
+	blocks, _ := readCode(t, "../../docs/how-it-works.md")
+	typed, shown, _ := strings.Cut(blocks[2], "\n")
+	args := strings.Fields(strings.TrimPrefix(typed, "$ sluice "))
+	t.Chdir(t.TempDir())
+	writeFile(t, args[len(args)-1], blocks[1])
+	_, out, errs := command(t, "", args...)
+	if !slices.Equal(strings.Fields(errs+out), strings.Fields(shown)) { // the page wraps long lines
+		t.Errorf("%s prints:\n%s%s", typed, errs, out)
 	}
 }
 
@@ -230,14 +272,38 @@ func TestPagesInSources(t *testing.T) {
 		}
 		for _, m := range reference.FindAllStringSubmatch(text, -1) {
 			found++
-			if to, err := os.ReadFile("../../docs/" + m[1]); err != nil {
-				t.Errorf("%s: %v", path, err)
-			} else if m[2] != "" && !slices.Contains(headings(string(to)), m[2]) {
-				t.Errorf("%s: %s has no heading %s", path, m[1], m[2])
-			}
+			wantHeading(t, path, m[1], m[2])
 		}
 	}
 	if found < 50 {
 		t.Errorf("found only %d", found)
+	}
+}
+
+// Links of released versions stay in configuration files, alert rules and mailboxes.
+func TestReleasedLinksStay(t *testing.T) {
+	for link := range strings.FieldsSeq(page(t, "../../testdata/released/links.txt")) {
+		name, anchor, _ := strings.Cut(link, "#")
+		wantHeading(t, "a released link", name, anchor)
+	}
+}
+
+// wantHeading checks that a page of the manual exists, and has the anchor unless that is empty.
+func wantHeading(t *testing.T, source, name, anchor string) {
+	t.Helper()
+	if text, err := os.ReadFile("../../docs/" + name); err != nil {
+		t.Errorf("%s: %v", source, err)
+	} else if anchor != "" && !slices.Contains(headings(string(text)), anchor) {
+		t.Errorf("%s: %s has no heading %s", source, name, anchor)
+	}
+}
+
+func TestManualNeedsNoSource(t *testing.T) {
+	smtptest.Unraced(t, "one goroutine reads documents")
+	intoSource := regexp.MustCompile(`\]\((\.\./)+(filter|internal)/[^)]*`)
+	for _, path := range pages(t) {
+		if link := intoSource.FindString(page(t, path)); link != "" && !strings.Contains(path, "/dev/") {
+			t.Errorf("%s: the packages do not install %s", path, link[2:])
+		}
 	}
 }
