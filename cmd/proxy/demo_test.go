@@ -43,6 +43,12 @@ func TestDemo(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, second)
 		}
 	}
+	shown := regexp.MustCompile("(?m)^MESSAGE [^`]*").FindString(page(t, "../../README.md"))
+	for line := range strings.SplitSeq(strings.TrimSpace(shown), "\n") {
+		if line == "" || !strings.Contains(first, line) {
+			t.Errorf("the README shows %q, but the demo prints\n%s", line, first)
+		}
+	}
 	for line := range strings.Lines(string(out)) {
 		if len(strings.TrimSpace(line)) > 120 {
 			t.Errorf("%d columns: %s", len(line), line)
