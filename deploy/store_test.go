@@ -50,7 +50,7 @@ func liveWithoutStore(t *testing.T) (w *week, sent []letter, check func()) {
 
 func addStoreAtOnce(t *testing.T) {
 	w, sent, check := liveWithoutStore(t)
-	commands := readBlocks(t, "install.md", "### Add a store")[0]
+	commands := readBlocks(t, "install.md", "## Add a store")[0]
 	w.checkNothingLost("a failed step", "", func() {
 		w.run("sluice vault key | install -m 600 /dev/stdin /etc/sluice/vault.key") // setup can read it, but the new process cannot
 		w.wantRefusal(commands, "no new process", "is as it was")

@@ -33,7 +33,6 @@ func liveWithDefaults(t *testing.T) {
 
 	batch := w.makeBatch()
 	forecast := w.forecast(batch)
-	w.sendTestMessages()
 	w.run(w.manual.protect)
 	sent := w.checkForecast(batch, forecast)
 	w.releaseFromDigest(sent[toCleo])
@@ -151,6 +150,7 @@ func (w *week) addScanners(commands string) {
 	out, _ := w.try("chgrp clamav /run/clamav/clamd.ctl; chmod 660 /run/clamav/clamd.ctl\n"+commands, "") // as on Fedora
 	w.run(findCommands(w.t, out, "not in the group"))
 	w.want(w.run(commands), "in force now")
+	w.want(w.run(commands), "Nothing to add")
 	w.want(w.run(readBlocks(w.t, "install.md", "## Add ClamAV or DNS lists")[0]), "Nothing to add", "{preset: spamcop}", "in force now")
 	if diff := w.run("! diff edited /etc/sluice/sluice.yaml"); strings.Contains(diff, "\n<") {
 		w.t.Error("lines of the file are lost:\n", diff)
@@ -189,24 +189,29 @@ const (
 	showPostfix = "postconf | grep -v ^process_id; postconf -M"
 )
 
-// A manual has the commands of install.md.
-type manual struct{ install, plan, move, apply, relay, try, protect, back string }
+// A manual has the commands of tutorial.md and install.md.
+type manual struct{ install, plan, move, apply, relay, protect, back string }
 
 func readManual(t *testing.T) manual {
 	t.Helper()
-	first := readBlocks(t, "install.md", "## Set up one host")
 	m := manual{
-		move: first[1], apply: first[2], relay: first[3], try: readBlocks(t, "install.md", "## Send a test message")[0],
-		protect: readBlocks(t, "install.md", "## End shadow mode")[0], back: readBlocks(t, "install.md", "## Remove Sluice")[0],
+		install: readBlocks(t, "tutorial.md", "## 1. Install the package")[0],
+		plan:    readBlocks(t, "tutorial.md", "## 2. Make a plan")[0],
+		move:    readBlocks(t, "tutorial.md", "## 3. Move Postfix off port 25")[0],
+		apply:   readBlocks(t, "tutorial.md", "## 4. Start Sluice")[0],
+		relay:   readBlocks(t, "install.md", "### Let Postfix send through Sluice")[0],
+		protect: readBlocks(t, "install.md", "## End shadow mode")[0],
+		back:    readBlocks(t, "install.md", "## Remove Sluice")[0],
 	}
-	m.install, m.plan, _ = strings.Cut(first[0], "\n")
-	m.install += "\n"
 	all := m.install + m.plan + m.move + m.apply + m.relay + strings.TrimSuffix(m.protect, "sluice reload\n") + strings.TrimSuffix(m.back, "sluice dovecot remove\n")
 	if len(regexp.MustCompile(`(?m)^(sluice|apt) `).FindAllString(all, -1)) > 3 || regexp.MustCompile(`editor|openssl`).MatchString(all) {
 		t.Errorf("more than three commands for Sluice, an editor, or a secret by hand:\n%s", all)
 	}
 	return m
 }
+
+// codeBlock matches a block's language and its lines.
+var codeBlock = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```")
 
 // readBlocks returns the blocks of code after a heading of the manual.
 func readBlocks(t *testing.T, page, heading string) (blocks []string) {
@@ -215,8 +220,8 @@ func readBlocks(t *testing.T, page, heading string) (blocks []string) {
 	if !found {
 		t.Fatalf("%s has no %q", page, heading)
 	}
-	for _, m := range regexp.MustCompile("(?ms)^ *```\\w*\n(.*?)^ *```").FindAllStringSubmatch(text, -1) {
-		blocks = append(blocks, m[1])
+	for _, m := range codeBlock.FindAllStringSubmatch(text, -1) {
+		blocks = append(blocks, m[2])
 	}
 	return blocks
 }
@@ -462,16 +467,6 @@ func (w *week) awaitChecklist(want seen) {
 		w.open("POST", w.api+"/checklist", `{"do":"test"}`)
 		return false
 	})
-}
-
-func (w *week) sendTestMessages() {
-	w.t.Helper()
-	const line = `"shadow":"reject"`
-	before := w.countLog(line)
-	if out := w.run(w.manual.try); strings.Count(out, "250 2.0.0 Ok: queued") != 2 {
-		w.t.Fatal(out)
-	}
-	w.awaitLog(line, before+1)
 }
 
 // checkForecast sends the batch with protection on, from senders that retry, and looks where it ends. It returns the letters.
