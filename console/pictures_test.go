@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/emersion/go-message/mail"
 
+	"sluice/internal/problem"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -28,12 +29,12 @@ var pictures = []struct {
 	width, height int64
 }{
 	{screen{"digest", "", "", "DIGEST", ""}, 390, 594},
-	{screen{"release", "", "", "LINK", ""}, 390, 680},
+	{screen{"release", "", "", "LINK", ""}, 390, 634},
 	{screen{"mail", "user", "help@school.test", "/mail", ""}, 1200, 600},
-	{screen{"review", "user", "it@school.test", toReview + "&open=4F4HGT0NQ0030.1", ""}, 1400, 780},
-	{screen{"story", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ""}, 1280, 876},
+	{screen{"review", "user", "it@school.test", toReview + "&open=4F4HGT0NQ0030.1", ""}, 1400, 900},
+	{screen{"story", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ""}, 1280, 960},
 	{screen{"settings", "user", "it@school.test", "/settings/tenant:school", "[value=try]"}, 1280, 736},
-	{screen{"asked", "user", "it@school.test", "/quarantine?open=" + policy.HoldKey("m.okafor@city.test", "Room plan January") + "+ann@school.test", ""}, 1440, 560},
+	{screen{"asked", "user", "it@school.test", "/quarantine?open=" + policy.HoldKey("m.okafor@city.test", "Room plan January") + "+ann@school.test", ""}, 1440, 600},
 	{screen{"status", "operator", "", "/status", ""}, 1280, 790},
 }
 
@@ -47,6 +48,7 @@ func TestPictures(t *testing.T) {
 	w.fillWeek()
 	w.fill()
 	w.fillCloseCalls()
+	w.site.status.Mail.Counts = problem.Counts{Delivered: 3907, Refused: 12, Waiting: 3}
 	w.ring.Add(hold(outcome(time.Hour, "4F4HGT0NQ0Y6N.1", "held", "info@partner.test", ann), "Partner Ltd", "Offer for the spring fair", "learned.score", 11)) // its sender still tries
 	url, ctx := w.serve(), browse(t)
 	for _, p := range pictures {
