@@ -135,7 +135,7 @@ type May struct {
 type Digest struct {
 	At   []string `key:"at" check:"time" doc:"Times of day, such as 08:00. Unset at all levels: 08:00 if mail is quarantined. []: no digest."`
 	Zone string   `key:"zone" check:"zone" doc:"Time zone of these times, such as Europe/Berlin. Unset at all levels: UTC."`
-	To   string   `key:"to" check:"address" doc:"Who gets the digest of a mailbox that several people share."`
+	To   string   `key:"to" check:"address" doc:"Who gets the digest of a mailbox that several people share. It has an effect only in that mailbox's own entry."`
 	Full *bool    `key:"full" doc:"Give each message a row with its actions, also sure spam and copies of one campaign. Unset at all levels: false."`
 }
 

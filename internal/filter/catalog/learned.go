@@ -30,7 +30,7 @@ var Replies = Table{
 var Starter = Table{
 	{Name: "learned.starter", Reason: likeKnownSpam, Text: "A stranger's text reads like spam to the model that ships with Sluice.",
 		Note:   "Scores up to 5, and less for replies, newsletters and receipts. Never tags a message alone.",
-		Points: "If you set a score of up to 5, the rule counts at most that score. A higher score counts in place of the model's points."},
+		Points: "If you set this rule to 5 points or fewer, that is its new maximum. If you set more, your points replace the model's."},
 	ignoredFailure("starter.failed"),
 }
 
@@ -53,7 +53,7 @@ var LLM = Table{
 var Learned = Table{
 	{Name: "learned.score", Reason: likeKnownSpam, Text: "The message resembles the spam that the filter has learned from.",
 		Note:   "Scores up to 5, or up to 7 once the model has learned enough.",
-		Points: "If you set a score of up to 7 (5 with `learned.model`), the rule counts at most that score. A higher score counts in place of the model's points."},
+		Points: "If you set this rule to 7 points or fewer (5 with `learned.model`), that is its new maximum. If you set more, your points replace the model's."},
 	{Name: "learned.good", Reason: likeGoodMail, Text: "The message looks less like spam than most of your good mail.", Note: "Scores -2, and only for a known sender unless `learned.model` is set."},
 	ignoredFailure("learned.failed"),
 }
