@@ -21,7 +21,7 @@ import (
 
 // adminFlags are the flags that say at which address the running process answers commands.
 type adminFlags struct {
-	Admin  string `help:"Admin address of the running process. Without it: what the file says, else the environment, else 127.0.0.1:8025." placeholder:"HOST:PORT"`
+	Admin  string `help:"Admin address of the running process. Default: admin.address of the configuration, or else 127.0.0.1:8025." placeholder:"HOST:PORT"`
 	Config string `help:"Configuration file that names the admin address. Default: /etc/sluice/sluice.yaml, if it can be read." placeholder:"FILE"`
 
 	wait time.Duration // for an answer; zero: adminWait

@@ -41,8 +41,8 @@ func load(s config.Source) (*assemble.Loaded, error) {
 type checkConfigCommand struct {
 	File    string `arg:"" optional:"" help:"Configuration file; - is standard input. Default: /etc/sluice/sluice.yaml."`
 	Strict  bool   `help:"Exit with 2 if there are warnings."`
-	JSON    bool   `help:"Print a JSON object a problem."`
-	Connect bool   `help:"If it is good, try every server of every route, every scanner, every DNS list, every link list, the language model, every store, every directory, every identity provider, Redis, the webhook with a test message, MTA-STS and TLSA of your domains and the DNS records of outgoing mail, and print what was found, a line each. Each server is offered the postmaster of its domains, and one without identity also a foreign recipient, to see whether it relays. No message is sent."`
+	JSON    bool   `help:"Print a JSON object for each problem."`
+	Connect bool   `help:"If the configuration is valid, also test the services that it names, and print a line for each. This covers the servers of all routes, scanners, DNS lists, link lists, the language model, stores, directories, identity providers, Redis, the webhook (which gets a test notice), MTA-STS and TLSA of your domains, and the DNS records for outgoing mail. Each server is offered the postmaster of its domains as a recipient. A server without identity is also offered a foreign recipient, to see whether it relays. No mail is sent."`
 	configFlags
 }
 

@@ -5,11 +5,20 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"sluice/cmd/proxy/internal/usage"
 )
 
-type commandsCommand struct{}
+type commandsCommand struct {
+	Format string `help:"Print markdown, the manual page, or the completion script for a shell. Default: markdown." enum:"markdown,man,bash,zsh" default:"markdown" placeholder:"markdown|man|bash|zsh"`
+}
 
-func (commandsCommand) Run(a *app) error { return a.print(describeCommands()) }
+func (c *commandsCommand) Run(a *app) error {
+	if c.Format == "markdown" {
+		return a.print(describeCommands())
+	}
+	return usage.Write(a.stdout, c.Format, newParser().Model.Node)
+}
 
 const commandsIntroduction = `# Commands
 

@@ -29,7 +29,7 @@ import (
 )
 
 type demoCommand struct {
-	Once   bool   `help:"Exit after the tables; 1 if anything was not as it should be."`
+	Once   bool   `help:"Exit after printing the results. The exit code is 1 if a result was not the expected one."`
 	Listen string `help:"Where Sluice listens; another port is taken if this one is in use." default:"127.0.0.1:2525"`
 }
 

@@ -22,7 +22,7 @@ import (
 
 type directoryCommand struct {
 	Config string `required:"" help:"Configuration file. Default: /etc/sluice/sluice.yaml." placeholder:"FILE"`
-	Tenant string `help:"Whose directory. Unset: the one for domains without a tenant." placeholder:"NAME"`
+	Tenant string `help:"The tenant whose directory is read. Default: the directory for domains without a tenant." placeholder:"NAME"`
 	configFlags
 }
 

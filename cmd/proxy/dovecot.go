@@ -3,7 +3,7 @@ package main
 import "sluice/cmd/proxy/internal/setup"
 
 type dovecotCommands struct {
-	Add    dovecotAddCommand    `cmd:"" help:"Have this host's Dovecot file tagged spam into Junk, and report what users move there or back."`
+	Add    dovecotAddCommand    `cmd:"" help:"Set up this host's Dovecot to put tagged spam into Junk, and to report the mail that users move into or out of Junk."`
 	Remove dovecotRemoveCommand `cmd:"" help:"Take out all that \"sluice dovecot add\" or setup has added for Dovecot."`
 	Junk   dovecotJunkCommand   `cmd:"" help:"Move a message and its delivered copies from all inboxes to Junk, or back."`
 }

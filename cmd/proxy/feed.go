@@ -45,13 +45,13 @@ func readFeedKey(file string) (ed25519.PrivateKey, error) {
 
 type feedBuildCommand struct {
 	Key  string   `required:"" help:"File with the secret that \"sluice feed key\" has printed." placeholder:"FILE"`
-	Spam []string `required:"" sep:"none" help:"Messages, mbox files or folders of them, each message a campaign." placeholder:"PATH"`
-	Ham  []string `sep:"none" help:"Good mail, the more the better: what it has in common with spam then counts for nothing." placeholder:"PATH"`
+	Spam []string `required:"" sep:"none" help:"Spam: messages, mbox files or folders of them. Each message becomes a campaign." placeholder:"PATH"`
+	Ham  []string `sep:"none" help:"Good mail, the more the better. Text that also occurs in this mail is not used to recognise spam." placeholder:"PATH"`
 }
 
 // Help is printed below the flags.
 func (*feedBuildCommand) Help() string {
-	return "Writes the feed to standard output. Good mail that belongs to a campaign all the same disputes it: it no longer rejects."
+	return "The feed goes to standard output. If a message of --ham matches a campaign, that campaign is marked as disputed and rejects no mail."
 }
 
 func (c *feedBuildCommand) Run(a *app) error {

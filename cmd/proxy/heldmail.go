@@ -115,7 +115,7 @@ func (c *heldListCommand) Run(a *app) error {
 }
 
 type heldShowCommand struct {
-	ID string `arg:"" help:"As \"sluice quarantine list\" prints it."`
+	ID string `arg:"" help:"The id of the message, as \"sluice quarantine list\" prints it."`
 	heldFlags
 }
 
@@ -144,16 +144,16 @@ func (c *heldShowCommand) Run(a *app) error {
 }
 
 type heldReleaseCommand struct {
-	ID    string `arg:"" help:"As \"sluice quarantine list\" prints it."`
-	Allow bool   `help:"And allow this sender from now on."`
+	ID    string `arg:"" help:"The id of the message, as \"sluice quarantine list\" prints it."`
+	Allow bool   `help:"Also allow this sender from now on."`
 	heldFlags
 }
 
 func (c *heldReleaseCommand) Run(a *app) error { return c.decide(a, c.ID, "release", c.Allow, false) }
 
 type heldDeleteCommand struct {
-	ID    string `arg:"" help:"As \"sluice quarantine list\" prints it."`
-	Block bool   `help:"And block this sender from now on."`
+	ID    string `arg:"" help:"The id of the message, as \"sluice quarantine list\" prints it."`
+	Block bool   `help:"Also block this sender from now on."`
 	heldFlags
 }
 

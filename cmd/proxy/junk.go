@@ -15,10 +15,10 @@ import (
 type dovecotJunkCommand struct {
 	ID       string   `arg:"" help:"The id of one of the messages, or of its report, as the console shows it."`
 	Undo     bool     `help:"Bring back what this command has moved for the same id. This works without a running Sluice."`
-	Unticked bool     `help:"Also move the copies that are not ticked, as they may be genuine."`
+	Unticked bool     `help:"Also move the doubtful copies, which the list shows as not ticked. They may be good mail."`
 	Except   []string `help:"Leave the copies with this id or from this sender where they are. It can be repeated." placeholder:"ID|ADDRESS" sep:"none"`
 	Yes      bool     `help:"Do not ask. Without a terminal, nothing is moved unless this is given."`
-	DryRun   bool     `help:"Only print commands that do it, for a Dovecot on another host or in a container."`
+	DryRun   bool     `help:"Only print the commands that would move the mail. Use this if Dovecot runs on another host or in a container."`
 	Folder   string   `help:"The folder for spam. Default: the one in Dovecot's settings, or else Junk." placeholder:"NAME"`
 	Users    string   `help:"Search only these logins, one in each line. For a Dovecot that cannot list its users." placeholder:"FILE"`
 	copiesFlags

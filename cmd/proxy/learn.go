@@ -23,9 +23,9 @@ type learnCommand struct {
 	Ham     folderList `help:"Folders or files of good mail." placeholder:"FOLDER"`
 	Spam    folderList `help:"Folders or files of spam." placeholder:"FOLDER"`
 	Sent    folderList `help:"Folders or files of mail that your people wrote: its recipients become known senders." placeholder:"FOLDER"`
-	Tenant  string     `help:"Whose mail it is. Without it, it counts for the whole installation." placeholder:"NAME"`
+	Tenant  string     `help:"The tenant that the mail belongs to. Without this flag, the mail counts for the whole installation." placeholder:"NAME"`
 	Since   string     `help:"Leave out older mail: 90d, 2y, 2026-01-31 or all. The default is 1y, and all with --undo." placeholder:"AGE"`
-	Undo    bool       `help:"Take back what the same mail has taught."`
+	Undo    bool       `help:"Forget what was learned from this mail earlier."`
 	DryRun  bool       `short:"n" help:"Only print how each folder is classed. It needs no running process."`
 	JSON    bool       `help:"Print a JSON object."`
 	adminFlags

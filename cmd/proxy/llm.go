@@ -54,8 +54,9 @@ type llmTestCommand struct {
 // Help is printed below the flags.
 func (*llmTestCommand) Help() string {
 	return "Examples:\n\n  sluice llm test --set llm.url=http://127.0.0.1:11434/v1 --set llm.model=NAME\n  sluice llm test /var/vmail/example.test/ann\n\n" +
-		"Excerpts of the sample go to the model, also those of senders whom Sluice knows. The file's key goes only to the file's server; " +
-		"SLUICE_LLM__KEY names another. It exits with 0 only for the verdict \"use\"."
+		"Excerpts of the sample go to the model, also those of senders whom Sluice knows. " +
+		"The API key in the configuration file is sent only to the server in that file. " +
+		"For another server, set SLUICE_LLM__KEY. The command exits with 0 only for the verdict \"use\"."
 }
 
 // Validate is called by the parser.

@@ -45,9 +45,9 @@ type commands struct {
 	Setup       setupCommand       `cmd:"" help:"Put Sluice in front of your mail server: print a plan, then --apply it."`
 	Dovecot     dovecotCommands    `cmd:"" help:"Add Junk filing and Junk learning to the Dovecot of this host, or move delivered spam to Junk."`
 	Run         runCommand         `cmd:"" help:"Run the proxy in the foreground."`
-	Container   containerCommand   `cmd:"" help:"In a container: write keys and configuration by its variables, then run the proxy."`
-	Demo        demoCommand        `cmd:"" help:"Show what Sluice does, with servers in memory and no file."`
-	Scan        scanCommand        `cmd:"" help:"Judge messages in files as they would be judged on their way."`
+	Container   containerCommand   `cmd:"" help:"Write the keys and the configuration from a container's environment variables, then run the proxy."`
+	Demo        demoCommand        `cmd:"" help:"Show what Sluice does with sample mail. The demo runs its own mail servers and writes no file."`
+	Scan        scanCommand        `cmd:"" help:"Judge messages in files as if they were arriving."`
 	Learn       learnCommand       `cmd:"" help:"Have the running process learn from the mail that you already have."`
 	Train       trainCommand       `cmd:"" help:"Make a model of your own good mail and spam, for learned.model."`
 	Eval        evalCommand        `cmd:"" help:"Measure how well a model tells spam from good mail."`
@@ -58,16 +58,16 @@ type commands struct {
 		Reference referenceCommand `cmd:"" help:"Print the reference of all settings as markdown."`
 	} `cmd:"" help:"Look at the configuration."`
 	Feed struct {
-		Key   feedKeyCommand   `cmd:"" help:"Make a key pair for a feed."`
+		Key   feedKeyCommand   `cmd:"" help:"Make a key pair for signing a feed, which gives fingerprints of spam to other installations."`
 		Build feedBuildCommand `cmd:"" help:"Make a feed of messages in files."`
-	} `cmd:"" help:"Tell others which spam there is, by fingerprints."`
+	} `cmd:"" help:"Publish fingerprints of spam for other installations."`
 	DKIM   dkimCommands  `cmd:"" name:"dkim" help:"Make keys that sign outgoing mail, and their DNS records."`
 	TLS    tlsCommands   `cmd:"" name:"tls" help:"Make the key of a certificate, and its DNS records."`
 	Reload reloadCommand `cmd:"" help:"Make the running process read its configuration again."`
 	List   struct {
 		Add    listAddCommand    `cmd:"" help:"Block or allow a sender for a while, on all pods."`
-		Remove listRemoveCommand `cmd:"" help:"End an entry now."`
-		Show   listShowCommand   `cmd:"" help:"Print the entries that were added so."`
+		Remove listRemoveCommand `cmd:"" help:"Remove an entry of \"sluice list add\" before it expires."`
+		Show   listShowCommand   `cmd:"" help:"Print the entries that were made with \"sluice list add\"."`
 	} `cmd:"" help:"Block and allow senders while the process runs."`
 	Console    consoleCommand `cmd:"" help:"Print a link that signs you in to the console, for 15 minutes."`
 	Trace      traceCommand   `cmd:"" help:"Find messages, and print what became of them."`
@@ -77,28 +77,28 @@ type commands struct {
 		Release heldReleaseCommand `cmd:"" help:"Deliver a message: at once from the vault, or else when its sender tries again."`
 		Delete  heldDeleteCommand  `cmd:"" help:"Have a message rejected for good."`
 	} `cmd:"" help:"Decide about quarantined mail."`
-	Confirm   confirmCommand   `cmd:"" help:"Say that a clock which has jumped is right, or that stores are meant to be empty or restored."`
+	Confirm   confirmCommand   `cmd:"" help:"Confirm that the clock is right after a jump, or that you have emptied or restored a store on purpose."`
 	Vault     vaultCommands    `cmd:"" help:"Look after the sealed mail in the stores."`
 	Outgoing  outgoingCommands `cmd:"" help:"Look after senders whose accounts may be stolen."`
 	Directory directoryCommand `cmd:"" help:"Read an LDAP directory, and print its mailboxes as JSON for the API."`
 	Settings  struct {
 		Export exportCommand `cmd:"" help:"Print what people changed in the console as YAML for the configuration file."`
 	} `cmd:"" help:"Look at what people changed in the console."`
-	Report  reportCommand   `cmd:"" help:"Say of messages that they are spam, or that they are not, on all pods."`
+	Report  reportCommand   `cmd:"" help:"Report messages as spam or as good mail, on all pods."`
 	Reports reportsCommands `cmd:"" help:"List reports, and undo them."`
 	Explain explainCommand  `cmd:"" help:"Print what is known of an IP address or a domain that sends mail, what a rule means, or what lets a stopped message through."`
-	Forget  forgetCommand   `cmd:"" help:"Have an IP address or a domain begin anew: its reputation is forgotten on all pods."`
+	Forget  forgetCommand   `cmd:"" help:"Forget the reputation of an IP address or a domain, on all pods."`
 	Cluster struct {
 		Status statusCommand `cmd:"" help:"Print which pods there are, as the running process sees them."`
-	} `cmd:"" help:"Look at what several pods know together."`
+	} `cmd:"" help:"Look at the pods of a cluster."`
 	Status      siteStatusCommand  `cmd:"" help:"Print the problems and counts of all pods. Exits with 0 if all is well, 1 for a warning, and 2 if mail is affected or Sluice does not answer."`
 	Healthcheck healthcheckCommand `cmd:"" help:"Ask the running process whether it is ready."`
-	Pseudonym   pseudonymCommand   `cmd:"" help:"Print what the log has in the place of an address."`
-	Commands    commandsCommand    `cmd:"" help:"Print the reference of all commands as markdown."`
+	Pseudonym   pseudonymCommand   `cmd:"" help:"Print the pseudonym that replaces an address in the log."`
+	Commands    commandsCommand    `cmd:"" help:"Print the reference of all commands, or a script that completes them in a shell."`
 	Metrics     metricsCommand     `cmd:"" help:"Print the reference of all metrics as markdown."`
 	Rules       rulesCommand       `cmd:"" help:"Print the reference of all rules as markdown."`
 	Version     versionCommand     `cmd:"" help:"Print the version."`
-	Gtube       gtubeCommand       `cmd:"" help:"Print the string that every spam filter must find."`
+	Gtube       gtubeCommand       `cmd:"" help:"Print GTUBE, the test string that makes spam filters treat a message as spam."`
 }
 
 // An app is the environment of a command.

@@ -30,7 +30,7 @@ func (c *healthcheckCommand) Run(a *app) error {
 }
 
 type reloadCommand struct {
-	Quiet bool `help:"Leave it to the running process's log why a configuration cannot be used: for service managers, whose own log keeps what a command prints."`
+	Quiet bool `help:"Print nothing if the reload succeeds or the configuration is refused; the log of the running process has the reason. This is meant for service managers."`
 	adminFlags
 }
 
@@ -52,7 +52,7 @@ func (c *reloadCommand) Run(a *app) error {
 }
 
 type confirmCommand struct {
-	What string `arg:"" enum:"clock,stores" help:"clock: what has expired by it is deleted. stores: mail that waits in a restored store is delivered."`
+	What string `arg:"" enum:"clock,stores" help:"Either clock or stores. With clock, Sluice accepts the present time and deletes the data that has expired. With stores, Sluice accepts an empty or restored store and delivers the mail that waits in it."`
 	adminFlags
 }
 
@@ -94,7 +94,7 @@ func (c *statusCommand) Run(a *app) error {
 type listAddCommand struct {
 	List  string   `arg:"" enum:"block,allow" help:"block or allow."`
 	Entry []string `arg:"" help:"Address, domain, .domain, network, or a sender and networks, as in the configuration."`
-	For   string   `help:"How long: at most 720h." default:"24h" placeholder:"DURATION"`
+	For   string   `help:"How long the entry lasts, at most 720h. Default: 24h." default:"24h" placeholder:"DURATION"`
 	adminFlags
 }
 
@@ -215,8 +215,8 @@ func (c *forgetCommand) Run(a *app) error {
 }
 
 type consoleCommand struct {
-	As  string `help:"user, helpdesk, admin or operator." default:"operator" enum:"user,helpdesk,admin,operator" placeholder:"ROLE"`
-	For string `help:"Whose mail: an address for a user, a tenant for helpdesk and admin." placeholder:"NAME"`
+	As  string `help:"The role to sign in with: user, helpdesk, admin or operator. Default: operator." default:"operator" enum:"user,helpdesk,admin,operator" placeholder:"ROLE"`
+	For string `help:"Whose mail the link gives access to: an address for the role user, or a tenant for helpdesk and admin." placeholder:"NAME"`
 	adminFlags
 }
 

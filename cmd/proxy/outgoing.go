@@ -36,7 +36,7 @@ func (c *outgoingListCommand) Run(a *app) error {
 }
 
 type outgoingResumeCommand struct {
-	Address string `arg:"" help:"The sender. Change the password and clean the mail server's queue first: what is in it leaves."`
+	Address string `arg:"" help:"The sender's address. First change the account's password and remove the spam from your mail server's queue, or that spam will be sent."`
 	adminFlags
 }
 

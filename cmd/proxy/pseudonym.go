@@ -18,9 +18,9 @@ type pseudonymCommand struct {
 
 // Help is printed below the flags.
 func (*pseudonymCommand) Help() string {
-	return "It prints a line an address, so this finds the messages from and to one:\n" +
-		"  grep -F \"$(sluice pseudonym --config sluice.yaml ann@example.test)\" LOG\n" +
-		"An alias is another address than the mailbox it leads to."
+	return "It prints one line for each address. This example finds the messages from and to one address:\n\n" +
+		"  grep -F \"$(sluice pseudonym ann@example.test)\" LOG\n\n" +
+		"An alias has a different pseudonym from the mailbox that it leads to."
 }
 
 var (

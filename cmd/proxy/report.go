@@ -13,17 +13,17 @@ import (
 
 type reportCommand struct {
 	Files  []string `arg:"" name:"file" help:"Messages (.eml, .msg, .emlx), mbox files, or folders and archives of them; - is standard input."`
-	As     string   `required:"" enum:"spam,ham" help:"spam or ham."`
+	As     string   `required:"" enum:"spam,ham" placeholder:"spam|ham" help:"What the messages are: spam, or ham for good mail."`
 	Undo   bool     `help:"Take back what was reported, whoever has reported it."`
 	Gentle bool     `help:"Tag the copies of spam instead of rejecting them, as the console's button does. With --undo, leave the reports of others alone."`
-	By     string   `help:"User who says so: for what people move to their Junk folder. A system user's login gets the domain to which the message came. Without it an operator does, and that decides for everybody." placeholder:"ADDRESS"`
+	By     string   `help:"Report in the name of this user, as for mail that the user has moved to Junk. A login without a domain gets the domain that the message was sent to. Without this flag, the report is an operator's and applies to everybody." placeholder:"ADDRESS"`
 	adminFlags
 }
 
 // Help is printed below the flags.
 func (*reportCommand) Help() string {
-	return "Prints a JSON object a message: its file, the ids of the report and of its campaign, and the state that has now:\n" +
-		"refuse, score (it adds to the score), disputed (the same: somebody wants it) or none."
+	return "It prints a JSON object for each message, with the file, the ids of the report and of its campaign, and the campaign's state. " +
+		"The state is refuse (copies are rejected), score (copies get a higher score), disputed (as score, because somebody wants this mail) or none."
 }
 
 func (c *reportCommand) Run(a *app) error {

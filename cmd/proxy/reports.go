@@ -20,7 +20,7 @@ type reportsCommands struct {
 
 type reportsListCommand struct {
 	Limit int  `default:"50" help:"Print at most this many; 0 prints all."`
-	JSON  bool `help:"Print a JSON object a report."`
+	JSON  bool `help:"Print a JSON object for each report."`
 	adminFlags
 }
 

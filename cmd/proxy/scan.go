@@ -27,25 +27,25 @@ type scanCommand struct {
 	Files   []string `arg:"" name:"file" help:"Messages (.eml, .msg, .emlx), mbox files, or folders and archives of them; - is standard input."`
 	JSON    bool     `help:"Print a JSON object for each message."`
 	Explain bool     `help:"Explain each rule, and print the thresholds."`
-	Quiet   bool     `help:"Print only the disposition of each message."`
-	Online  bool     `help:"Ask the DNS: for DKIM and DMARC, and with --ip for SPF and the sender's host name. Otherwise it is never asked."`
+	Quiet   bool     `help:"Print only what would happen to each message."`
+	Online  bool     `help:"Use the DNS to check DKIM and DMARC, and with --ip also SPF and the sender's host name. Without this flag, no DNS query is made."`
 	Lists   bool     `name:"link-lists" help:"Fetch the link_lists of --config, and compare links with them. Otherwise they are not used."`
 	IP      string   `name:"ip" help:"Address that the message came from." placeholder:"ADDR"`
-	Helo    string   `help:"Name that the sender gave. Unset: its address in brackets." placeholder:"NAME"`
-	TLS     bool     `name:"tls" help:"The message came by an encrypted connection, for user rules."`
+	Helo    string   `help:"The name that the sender gave in HELO or EHLO. Default: the address of --ip in brackets." placeholder:"NAME"`
+	TLS     bool     `name:"tls" help:"Assume that the message came over an encrypted connection, which your own rules can test for."`
 	From    string   `help:"Envelope sender; <> is the null sender." placeholder:"MAILBOX"`
-	Rcpt    []string `help:"Recipient whose settings apply. Can be given several times: the severest disposition counts." placeholder:"MAILBOX"`
+	Rcpt    []string `help:"Recipient whose settings apply. If you name several, the severest action counts." placeholder:"MAILBOX"`
 	Config  string   `help:"Configuration file. Without it, all built-in modules run with their defaults." placeholder:"FILE"`
-	Running bool     `help:"Also use what was changed in the console, by the API and by \"sluice list\", which the running process is asked for. --config then has the default /etc/sluice/sluice.yaml."`
+	Running bool     `help:"Ask the running process for the changes made in the console, by the API and by \"sluice list\", and apply them too. --config then has the default /etc/sluice/sluice.yaml."`
 	configFlags
 }
 
 // Help is printed below the flags.
 func (*scanCommand) Help() string {
-	return "It never knows reports, the reputation of senders, or what a running site has learned.\n" +
+	return "A scan does not use reports, the reputation of senders, or what the running process has learned. " +
 		"For mail that has arrived, use \"sluice explain ID\".\n\n" +
-		"Exit code: 0 delivered or tagged, 3 diverted or quarantined, 4 deferred, 5 rejected or discarded;\n" +
-		"of several messages or recipients the highest. 1: something could not be read. 64: wrong usage."
+		"The exit code is 0 if the message would be delivered or tagged, 3 if diverted or quarantined, 4 if deferred, and 5 if rejected or discarded. " +
+		"With several messages or recipients, the highest code counts. The code is 1 if something could not be read, and 64 for a wrong command line."
 }
 
 // scanConfig is the configuration if no file is given. The route is never used.

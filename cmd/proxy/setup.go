@@ -15,29 +15,29 @@ import (
 
 // setupFlags has the fields of setup.Answers.
 type setupFlags struct {
-	Domains   []string `arg:"" optional:"" name:"domain" help:"The domains that you receive mail for. With --apply and without one: those of the last plan."`
-	Operator  string   `help:"The administrator's mailbox. Default: postmaster at the first domain." placeholder:"ADDRESS"`
-	Store     string   `help:"What may be stored, encrypted: mail, settings or nothing. Default: nothing." placeholder:"WHAT"`
-	DNSLists  string   `name:"dns-lists" help:"You meet the terms of Spamhaus and DNSWL, and want their lists." placeholder:"yes|no"`
-	MoreLists string   `name:"more-dns-lists" help:"You meet the terms of SURBL, URIBL and SpamCop, and want their lists. Default: no." placeholder:"yes|no"`
+	Domains   []string `arg:"" optional:"" name:"domain" help:"The domains that you receive mail for. If you give --apply without a domain, setup uses the domains of the last plan."`
+	Operator  string   `help:"The mailbox of the operator, who gets mail when something fails. Default: postmaster at the first domain." placeholder:"ADDRESS"`
+	Store     string   `help:"What Sluice may store, always encrypted. The value mail includes settings. Default: nothing." placeholder:"mail|settings|nothing"`
+	DNSLists  string   `name:"dns-lists" help:"Use the DNS lists of Spamhaus and DNSWL. With yes, you confirm that you meet their terms." placeholder:"yes|no"`
+	MoreLists string   `name:"more-dns-lists" help:"Use the DNS lists of SURBL, URIBL and SpamCop. With yes, you confirm that you meet their terms. Default: no." placeholder:"yes|no"`
 	LinkLists string   `help:"Fetch the phishing links of Phishing.Database, which has stopped its updates. Default: no." placeholder:"yes|no"`
 	ACME      string   `name:"acme" help:"Get the certificate from Let's Encrypt, whose terms you accept." placeholder:"yes|no"`
-	Spamd     string   `help:"Ask SpamAssassin: yes, no, or its address. Default: if it answers." placeholder:"WHERE"`
-	Learn     string   `help:"Learn after the start from a folder, a quoted pattern, or with yes from the mail that setup finds." placeholder:"FOLDER"`
+	Spamd     string   `help:"Have SpamAssassin's spamd scan the mail. Default: yes if setup finds it running." placeholder:"yes|no|ADDRESS"`
+	Learn     string   `help:"Learn from existing mail once Sluice has started. Give a folder, a pattern in quotes, or yes for the mail that setup finds." placeholder:"FOLDER|yes"`
 	Subjects  string   `help:"Keep subjects in the history, where admins see and search them. Default: no." placeholder:"yes|no"`
 	Dovecot   string   `help:"Install Junk filing and Junk learning in this host's Dovecot. Default: no." placeholder:"yes|no"`
 	Hostname  string   `help:"This host's name. Default: from MX, Postfix or PTR." placeholder:"NAME"`
 	Server    string   `help:"Your mail server. Default: Postfix on this host, else the first MX." placeholder:"HOST:PORT"`
-	Identity  string   `help:"How that server learns each sender's address: proxy_v2, proxy_v1, xclient or none. Default: as it offers or demands." placeholder:"HOW"`
+	Identity  string   `help:"How Sluice tells your mail server each sender's IP address. Default: the way that the server offers or demands." placeholder:"proxy_v2|proxy_v1|xclient|none"`
 	ClearText string   `help:"Accept a server that offers no STARTTLS." placeholder:"yes|no"`
-	Clamd     string   `help:"Ask clamd: yes, no, or its address. Default: if it answers." placeholder:"WHERE"`
-	TLSCert   string   `name:"tls-cert" help:"A certificate that you have. Without it and --acme, one is self-signed." placeholder:"FILE"`
-	TLSKey    string   `name:"tls-key" help:"Its key." placeholder:"FILE"`
-	LLMURL    string   `name:"llm-url" help:"Send excerpts of strangers' mail to a language model there, such as http://127.0.0.1:11434/v1, if it passes a test. no turns it off." placeholder:"URL|no"`
+	Clamd     string   `help:"Have ClamAV's clamd scan the mail. Default: yes if setup finds it running." placeholder:"yes|no|ADDRESS"`
+	TLSCert   string   `name:"tls-cert" help:"A TLS certificate that you already have. Without this flag or --acme, setup makes a self-signed certificate." placeholder:"FILE"`
+	TLSKey    string   `name:"tls-key" help:"The private key for --tls-cert." placeholder:"FILE"`
+	LLMURL    string   `name:"llm-url" help:"Send excerpts of unknown senders' mail to the language model at this URL, such as http://127.0.0.1:11434/v1. The model must first pass a test. The value no turns the model off." placeholder:"URL|no"`
 	LLMModel  string   `name:"llm-model" help:"The model's name at that server." placeholder:"NAME"`
 	LLMKey    string   `name:"llm-key" help:"A file with that server's API key, which setup copies. A new URL drops the old key." placeholder:"FILE"`
-	LLMSend   string   `name:"llm-send" help:"What the model gets: with header, only sender and subject. Default: text." placeholder:"text|header"`
-	LLMRead   string   `name:"llm-read" help:"Whose mail the model gets: with regulars, also that of senders whom only time has made known. Default: strangers." placeholder:"strangers|regulars"`
+	LLMSend   string   `name:"llm-send" help:"What the model gets of a message. With header, it gets only the sender and the subject. Default: text." placeholder:"text|header"`
+	LLMRead   string   `name:"llm-read" help:"Whose mail the model gets. With regulars, it also gets the mail of senders who are known only because they have sent clean mail before. Default: strangers." placeholder:"strangers|regulars"`
 }
 
 type setupCommand struct {
@@ -49,8 +49,9 @@ type setupCommand struct {
 // Help is printed below the flags.
 func (*setupCommand) Help() string {
 	return "Examples:\n\n  sluice setup example.test\n  sluice setup --apply\n  sluice setup --store=mail\n  sluice setup --clamd=yes --more-dns-lists=yes\n  sluice setup --llm-url http://127.0.0.1:11434/v1 --llm-model NAME\n\n" +
-		"The first prints a plan and changes nothing. It asks what no flag has answered. The flags' defaults are for scripts, and agree to no terms. " +
-		"The last three plan a change on a host that is set up already. Your edits of its file stay."
+		"The first example prints a plan and changes nothing; the second carries the plan out. Setup asks each question that no flag has answered. " +
+		"In a script it uses the defaults below, which accept no third party's terms. " +
+		"The last three examples plan a change on a host that is set up already, and keep your edits of the configuration file."
 }
 
 // Validate is called by the parser.

@@ -18,11 +18,11 @@ import (
 )
 
 type traceCommand struct {
-	Text  []string `arg:"" optional:"" help:"An id, an address, a date, words, or a whole bounce: as in the field of the console's page of mail. - is standard input."`
+	Text  []string `arg:"" optional:"" help:"What to search for, as in the console's search field: an id, an address, a date, words, or a whole bounce; - is standard input."`
 	Rcpt  string   `help:"Recipient: an address or a domain." placeholder:"ADDRESS"`
 	From  string   `help:"Sender: an address or a domain." placeholder:"ADDRESS"`
-	Since string   `help:"How long ago at most." default:"24h" placeholder:"DURATION"`
-	Next  string   `help:"Go on where an earlier search has stopped, which printed this value." placeholder:"PLACE"`
+	Since string   `help:"How far back to search. Default: 24h." default:"24h" placeholder:"DURATION"`
+	Next  string   `help:"Continue an earlier search. Give the value that it printed when it stopped." placeholder:"PLACE"`
 	JSON  bool     `help:"Print a JSON object."`
 
 	Copies string `help:"List the copies of the message with this id, as \"Who else got this?\" in the console does." placeholder:"ID"`

@@ -51,7 +51,7 @@ func (c *trainCommand) Run(a *app) error {
 // exampleFlags name known good mail and spam.
 type exampleFlags struct {
 	Ham  []string `required:"" sep:"none" placeholder:"PATH" help:"Good mail: a message, an mbox, a Maildir or a folder of them. Can be given several times."`
-	Spam []string `required:"" sep:"none" placeholder:"PATH" help:"Spam, likewise."`
+	Spam []string `required:"" sep:"none" placeholder:"PATH" help:"Spam, in the same forms as for --ham."`
 }
 
 // read reads every message like the proxy, and calls f with the text for the model. It is an error if there is no
@@ -107,14 +107,14 @@ func unwrapped(content []byte) []byte {
 }
 
 type evalCommand struct {
-	Model string `required:"" placeholder:"FILE" help:"What \"sluice train\" has printed."`
+	Model string `required:"" placeholder:"FILE" help:"The file with the model that \"sluice train\" has printed."`
 	exampleFlags
 	JSON bool `help:"Print a JSON object."`
 }
 
 // Help is printed below the flags.
 func (*evalCommand) Help() string {
-	return "Use messages that the model was not made of: those it knows."
+	return "Use messages that the model was not trained on, or the result will look better than it is."
 }
 
 // evalJSON is the output of eval. Scripts rely on its names.

@@ -30,7 +30,7 @@ type vaultCommands struct {
 	Drop   vaultDropCommand   `cmd:"" help:"Delete a message that is damaged in all stores, or whose key is lost."`
 	Erase  vaultEraseCommand  `cmd:"" help:"Delete all quarantined mail and all copies of a mailbox, for good."`
 	Pass   vaultPassCommand   `cmd:"" help:"Give the stored mail of somebody who has left, or whose domain has moved, to another mailbox."`
-	Export vaultExportCommand `cmd:"" help:"Print a mailbox's copies as an mbox. This needs no running process."`
+	Export vaultExportCommand `cmd:"" help:"Print the stored copies of a mailbox's mail as an mbox. This needs no running process."`
 }
 
 // upkeepWait is how long care and erasing may take: 6 hours, as long as the console allows them.
@@ -72,7 +72,7 @@ func (c *vaultCareCommand) Run(a *app) error {
 }
 
 type vaultDropCommand struct {
-	Entry string `arg:"" help:"As the log names it."`
+	Entry string `arg:"" help:"The message's entry in the vault, as the log names it."`
 	adminFlags
 }
 
@@ -87,7 +87,7 @@ func (c *vaultDropCommand) Run(a *app) error {
 // personFlags name somebody whose stored mail is meant.
 type personFlags struct {
 	Address string `arg:"" help:"The mailbox."`
-	Holder  string `help:"If several have had the address: present, or former, which includes those of other tenants." enum:",present,former" default:"" placeholder:"WHO"`
+	Holder  string `help:"Whose mail is meant if several people have had the address: present or former. The value former includes people of other tenants." enum:",present,former" default:"" placeholder:"WHO"`
 }
 
 func (f *personFlags) values() url.Values {
@@ -157,8 +157,8 @@ type vaultExportCommand struct {
 	Config string   `required:"" help:"Configuration file with the stores and vault.key; - is standard input. Default: /etc/sluice/sluice.yaml." placeholder:"FILE"`
 	Rcpt   []string `required:"" help:"The mailbox. Repeat it for addresses that the file does not have as its aliases." placeholder:"ADDRESS" sep:"none"`
 	Key    string   `help:"File with the secret key for copies under seal_to." placeholder:"FILE"`
-	Shelf  string   `help:"What to export: copy, held or waiting." enum:"copy,held,waiting" default:"copy"`
-	Tenant *string  `help:"The tenant that had the mailbox: exports the mail of all who had the address there. Without it: only that of the person who has it now." placeholder:"NAME"`
+	Shelf  string   `help:"What to export: copy (copies of delivered mail), held (quarantined mail) or waiting (the spool)." enum:"copy,held,waiting" default:"copy"`
+	Tenant *string  `help:"Export the mail of everybody who has had the address in this tenant. Without this flag, only the mail of the person who has the address now is exported." placeholder:"NAME"`
 	configFlags
 }
 
