@@ -11,12 +11,21 @@ build: ## the one binary, static
 	export CGO_ENABLED=0; version=$$(GOOS= GOARCH= go run -trimpath ./internal/version/describe) && \
 	go build -trimpath -ldflags "-X main.version=v$$version" -o proxy ./cmd/proxy
 
-install: build ## the binary as PREFIX/bin/sluice, below DESTDIR if that is set
+# The binary of "make build" may be for another architecture, so it cannot print these files itself.
+PRINT_USAGE := CGO_ENABLED=0 GOOS= GOARCH= go run -trimpath -buildvcs=false ./cmd/proxy commands --format
+SHARE       := $(DESTDIR)$(PREFIX)/share
+
+install: build ## the binary as PREFIX/bin/sluice, with its manual page and completion, below DESTDIR if that is set
 	install -d "$(DESTDIR)$(PREFIX)/bin"
 	install -m 755 proxy "$(DESTDIR)$(PREFIX)/bin/sluice"
+	umask 022; mkdir -p "$(SHARE)"/{man/man1,bash-completion/completions,zsh/site-functions}
+	umask 022; $(PRINT_USAGE) man >"$(SHARE)/man/man1/sluice.1"
+	umask 022; $(PRINT_USAGE) bash >"$(SHARE)/bash-completion/completions/sluice"
+	umask 022; $(PRINT_USAGE) zsh >"$(SHARE)/zsh/site-functions/_sluice"
 
 uninstall: ## remove what install has put there
 	rm -f "$(DESTDIR)$(PREFIX)/bin/sluice"
+	rm -f "$(SHARE)"/{man/man1/sluice.1,bash-completion/completions/sluice,zsh/site-functions/_sluice}
 
 # Only the command line sets these, as other tools put them into the environment.
 ARCH :=

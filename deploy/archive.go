@@ -30,7 +30,15 @@ func writeArchive(dist string, b binary) error {
 		return err
 	}
 	folder := "sluice-" + b.number() + "-linux-" + b.arch
-	places := strings.NewReplacer("/usr/bin/", "", "/etc/sluice/", "", "/usr/lib/systemd/system/", "systemd/", documents+"copyright", "LICENSE", documents, "")
+	places := strings.NewReplacer(
+		"/usr/bin/", "",
+		"/etc/sluice/", "",
+		"/usr/lib/systemd/system/", "systemd/",
+		documents+"copyright", "LICENSE",
+		documents, "",
+		"/usr/share/zsh/vendor-completions/", "share/zsh/site-functions/",
+		"/usr/share/", "share/", // to be copied into /usr/local
+	)
 	var members []member
 	for _, file := range info.Contents {
 		if isFolder(file) {
@@ -97,15 +105,20 @@ func writeTar(name string, members []member, when time.Time) error {
 		return err
 	}
 	if strings.HasSuffix(name, "gz") {
-		var compressed bytes.Buffer
-		w := gzip.NewWriter(&compressed)
-		_, err := w.Write(content)
-		if err := errors.Join(err, w.Close()); err != nil {
-			return err
-		}
-		content = compressed.Bytes()
+		return writeCompressed(name, content, 0o644)
 	}
 	return os.WriteFile(name, content, 0o644)
+}
+
+// writeCompressed is os.WriteFile with gzip. The header has no name and no time.
+func writeCompressed(name string, content []byte, mode fs.FileMode) error {
+	var compressed bytes.Buffer
+	w := gzip.NewWriter(&compressed)
+	_, err := w.Write(content)
+	if err := errors.Join(err, w.Close()); err != nil {
+		return err
+	}
+	return os.WriteFile(name, compressed.Bytes(), mode)
 }
 
 // makeTar returns an archive whose files all belong to root, and are of the same time.

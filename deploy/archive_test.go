@@ -46,6 +46,7 @@ func TestArchiveRunsTheDemo(t *testing.T) {
 	folder += "/" + runShell(t, folder, `tar xf "$1"/*.tar.gz; ls`, must(packed()))
 	checkInstalled(t, folder+"/sluice", folder)
 	runShell(t, folder, `ls LICENSE docs/install.md systemd/sluice.service systemd/sluice.socket examples/state.conf
+		ls share/man/man1/sluice.1.gz share/bash-completion/completions/sluice share/zsh/site-functions/_sluice
 		./sluice check-config sluice.yaml
 		./sluice demo --once --listen 127.0.0.1:0`)
 }
@@ -84,7 +85,7 @@ func TestHelmReadsThePackedChart(t *testing.T) {
 
 func TestModesIgnoreTheUmask(t *testing.T) {
 	dist := t.TempDir()
-	runShell(t, dist, "umask 077; touch program "+licensesName)
+	runShell(t, dist, "umask 077; touch program program.man program.bash program.zsh "+licensesName)
 	for _, file := range must(describePackage(dist, "deb", binary{dist + "/program", "amd64", commit{"1.0.0", unknownTime}})).Contents {
 		if mode := file.FileInfo.Mode.Perm(); mode != 0o644 && mode != 0o755 {
 			t.Errorf("%s has mode %o", file.Destination, mode)

@@ -186,5 +186,24 @@ func (b binary) build() error {
 	if out, err := compile.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
 	}
+	return b.writeUsage()
+}
+
+// writeUsage writes the manual page and the completion scripts beside the program, each with its format as the extension.
+// The program may be for another architecture, so "go run" prints them.
+func (b binary) writeUsage() error {
+	for _, format := range []string{"man", "bash", "zsh"} {
+		text, err := runGo("..", "run", "-trimpath", "-buildvcs=false", "./cmd/proxy", "commands", "--format", format)
+		if err != nil {
+			return err
+		}
+		write := os.WriteFile
+		if format == "man" {
+			write = writeCompressed
+		}
+		if err := write(b.path+"."+format, text, 0o644); err != nil {
+			return err
+		}
+	}
 	return nil
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/goreleaser/nfpm/v2"
@@ -10,6 +11,9 @@ import (
 	"github.com/goreleaser/nfpm/v2/files"
 	_ "github.com/goreleaser/nfpm/v2/rpm"
 )
+
+// ownedFolders matches the folders that a host may not have without the package. rpm removes only folders that a package owns.
+var ownedFolders = regexp.MustCompile(`^/usr/share/(doc/sluice|bash-completion|zsh)/`)
 
 // pack writes a package of the format deb or rpm.
 func pack(dist, format string, b binary) error {
@@ -51,6 +55,9 @@ func describePackage(dist, format string, b binary) (*nfpm.Info, error) {
 	}
 	for _, file := range info.Contents {
 		if isFolder(file) {
+			if ownedFolders.MatchString(file.Destination) {
+				file.Type = files.TypeDir
+			}
 			continue
 		}
 		// The checkout's modes follow its owner's umask. With 027, the service could not read its configuration.

@@ -100,6 +100,9 @@ func TestPackageScripts(t *testing.T) {
 			if err != nil || !strings.Contains(said, "asked for setup --way-back") || !strings.Contains(said, "rm -r /etc/sluice /var/lib/sluice\n") {
 				t.Errorf("removal: %v\n%s", err, said)
 			}
+			if left := runShell(t, root, `find . -path './usr/share/*' | grep -E 'sluice|zsh|bash' || true`); left != "" {
+				t.Errorf("removal leaves:\n%s", left)
+			}
 		})
 	}
 }
@@ -128,7 +131,9 @@ func smallPackage(t *testing.T, format, version string) string {
 	t.Helper()
 	dist := t.TempDir()
 	b := binary{filepath.Join(dist, "program"), runtime.GOARCH, commit{version, time.Unix(1e9, 0)}}
-	writeFile(t, b.path, "")
+	for _, extension := range []string{"", ".man", ".bash", ".zsh"} {
+		writeFile(t, b.path+extension, "")
+	}
 	writeFile(t, filepath.Join(dist, licensesName), "")
 	if err := pack(dist, format, b); err != nil {
 		t.Fatal(err)

@@ -17,6 +17,11 @@ rpm:
 
 contents:
   - {src: "${BINARY}", dst: /usr/bin/sluice, expand: true, file_info: {mode: 0755}}
+  - {src: "${BINARY}.man", dst: /usr/share/man/man1/sluice.1.gz, expand: true, packager: deb}
+  - {src: "${BINARY}.man", dst: /usr/share/man/man1/sluice.1.gz, expand: true, packager: rpm, type: doc}
+  - {src: "${BINARY}.bash", dst: /usr/share/bash-completion/completions/sluice, expand: true}
+  - {src: "${BINARY}.zsh", dst: /usr/share/zsh/vendor-completions/_sluice, expand: true, packager: deb}
+  - {src: "${BINARY}.zsh", dst: /usr/share/zsh/site-functions/_sluice, expand: true, packager: rpm}
   - {dst: /etc/sluice, type: dir}
   - {src: packages/sluice.yaml, dst: /etc/sluice/sluice.yaml, type: config|noreplace}
   - {src: systemd/sluice.service, dst: /usr/lib/systemd/system/sluice.service}
