@@ -85,7 +85,7 @@ const AtSender = "sender"
 var atSender = &Route{Name: AtSender}
 
 // errNowhere is the error for a setting that quarantines mail if no quarantine is configured.
-const errNowhere = `mail cannot be quarantined without "quarantine: sender" in the configuration file, or a route there`
+const errNowhere = `mail cannot be quarantined until the key quarantine in the configuration file is sender, vault or the name of a route`
 
 // An Opaque is a setting for a module, which policy only stores.
 type Opaque struct {
