@@ -43,25 +43,6 @@ func TestListsOfAllPods(t *testing.T) {
 	stopPods(pods)
 }
 
-func TestExplainNamesTheVerdictOfShadowMode(t *testing.T) {
-	t.Parallel()
-	members, files := clusterConfigs(t, 1, startHeld(t).Addr(), "shadow: true\nblock: [blocked.test]\n")
-	defer stopPods(startPods(t, files))
-	client := smtptest.Dial(t, members[0].smtp)
-	client.Hello()
-	client.Envelope("a@blocked.test", "b@y.test")
-	id := regexp.MustCompile(`\w{13}\.1`).FindString(client.Data("Subject: Hello\r\n\r\nHello.\r\n"))
-	client.Quit()
-	var out string
-	smtptest.Await(t, patience, "the message "+id, func() bool {
-		_, out, _ = command(t, "", "explain", id, "--admin", members[0].admin)
-		return strings.Contains(out, "Verdict: delivered")
-	})
-	if !strings.Contains(out, "Without shadow mode, it would have been rejected.") {
-		t.Error(out)
-	}
-}
-
 // TestExplain prints what the DNS lists have and what pods remember.
 func TestExplain(t *testing.T) {
 	t.Parallel()

@@ -94,10 +94,6 @@ type MessageStory struct {
 	Notes []advice `json:"notes"`
 }
 
-var shadowedVerdicts = map[tracking.Ending]string{
-	tracking.Marked: "tagged", tracking.Held: "quarantined", tracking.Waiting: "deferred", tracking.Refused: "rejected",
-}
-
 func tellMessage(a remedy.Adviser, o *tracking.Outcome) MessageStory {
 	s := MessageStory{ID: o.ID}
 	note := func(text, write string) {
@@ -106,9 +102,6 @@ func tellMessage(a remedy.Adviser, o *tracking.Outcome) MessageStory {
 		}
 	}
 	note(strings.TrimSuffix("Verdict: "+o.Verdict+", rule "+o.Rule, ", rule "), "")
-	if would, _ := o.Would(); would != "" {
-		note("Without shadow mode, it would have been "+shadowedVerdicts[would]+".", "")
-	}
 	from := remedy.DescribeSender(o)
 	note(language.English.Text(from.Text, from.First), "")
 	if !remedy.IsStopped(o) {
