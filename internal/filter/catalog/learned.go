@@ -29,7 +29,7 @@ var Replies = Table{
 // Starter has the rules of the module starter.
 var Starter = Table{
 	{Name: "learned.starter", Reason: likeKnownSpam, Text: "A stranger's text reads like spam to the model that ships with Sluice.",
-		Note:   "Scores up to 5, and less for replies, newsletters and receipts. Never tags a message alone.",
+		Note:   "Scores up to 5, and less for replies, newsletters and receipts. Never tags a message alone, and never causes a rejection.",
 		Points: "If you set this rule to 5 points or fewer, that is its new maximum. If you set more, your points replace the model's."},
 	ignoredFailure("starter.failed"),
 }
@@ -52,7 +52,7 @@ var LLM = Table{
 // Learned has the rules of the module learned.
 var Learned = Table{
 	{Name: "learned.score", Reason: likeKnownSpam, Text: "The message resembles the spam that the filter has learned from.",
-		Note:   "Scores up to 5, or up to 7 once the model has learned enough.",
+		Note:   "Scores up to 5, or up to 7 once the model has learned enough. Never causes a rejection, unless the model is a file in `learned.model`.",
 		Points: "If you set this rule to 7 points or fewer (5 with `learned.model`), that is its new maximum. If you set more, your points replace the model's."},
 	{Name: "learned.good", Reason: likeGoodMail, Text: "The message looks less like spam than most of your good mail.", Note: "Scores -2, and only for a known sender unless `learned.model` is set."},
 	ignoredFailure("learned.failed"),
