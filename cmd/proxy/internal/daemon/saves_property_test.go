@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"golang.org/x/net/html"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // randomLevel returns some keys of a level, each followed by a comma.
@@ -97,6 +99,7 @@ func (s *modelSite) listInForce(ops consoleUser, owners []string) map[string]any
 }
 
 func TestOneChangedFieldLeavesAllOtherValues(t *testing.T) {
+	smtptest.Slow(t)
 	owners := []string{"tenant:", "tenant:school", "school.test", "group:school/heads", annAtSchool, "bo@school.test"}
 	for seed := range uint64(2) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
