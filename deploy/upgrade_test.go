@@ -33,7 +33,7 @@ func liveThroughUpgrade(t *testing.T) {
 	sent := w.checkForecast(batch, forecast)
 	w.open("POST", w.api+"/lists/ann@example.test", `{"add":{"block":["pest.test"]}}`)
 
-	w.checkNothingLost("the upgrade", "rcpt=ann@example.test", func() { w.sendDuring(w.upgrade) })
+	w.checkNothingLost("the upgrade", "rcpt=ann@example.test", func() { w.sendDuring(1, w.upgrade) })
 	w.releaseByAPI(sent[toCleo])
 	w.awaitMail(sent[toCleo])
 
@@ -57,8 +57,8 @@ func (w *week) upgrade() {
 }
 
 // sendDuring sends mail from before an event until after it. Each message must arrive once. A sender may have to
-// connect again once, as the old process ends the sessions that have no transaction.
-func (w *week) sendDuring(event func()) {
+// connect again once for each live upgrade in the event, as the old process ends the sessions that have no transaction.
+func (w *week) sendDuring(upgrades int, event func()) {
 	var isOver atomic.Bool
 	var senders sync.WaitGroup
 	stop := func() { isOver.Store(true); senders.Wait() }
@@ -67,14 +67,14 @@ func (w *week) sendDuring(event func()) {
 	for i := range sent {
 		first := w.address(letter{to: "someone"})
 		senders.Go(func() {
-			for isLast, wasDeferred := false, false; !isLast; {
+			for isLast, deferrals := false, 0; !isLast; {
 				isLast = isOver.Load()
 				l := first.copyTo(first.to, fmt.Sprint("copy", len(sent[i])))
 				greeting, reply := w.send(l)
-				if strings.HasPrefix(reply, "421 4.3.2 ") && !wasDeferred {
+				for strings.HasPrefix(reply, "421 4.3.2 ") && deferrals < upgrades {
 					w.t.Logf("%s is deferred: %s; the greeting was %.3s", l.from(), reply, greeting)
-					wasDeferred = true
-					_, reply = w.send(l)
+					deferrals++
+					greeting, reply = w.send(l)
 				}
 				if !strings.HasPrefix(reply, "250 2.0.0 Ok: queued") {
 					w.t.Errorf("%s: %s", l.messageID(), reply)
