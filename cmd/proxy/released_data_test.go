@@ -46,6 +46,7 @@ func judgeByFeedAndModel(t *testing.T, r released.Release) {
 			released.Fifth:   {"{fuzzy.campaign e0965b658daa02c0}", "{learned.score 0 of 320 good"},
 			released.Sixth:   {"{fuzzy.campaign 2bd91eec4e1c7c5b}", "{learned.score 0 of 320 good"},
 			released.Seventh: {"{fuzzy.campaign 2ba66bbbaac48709}", "{learned.score 0 of 320 good"},
+			released.Eighth:  {"{fuzzy.campaign 8e1032429b6304e5}", "{learned.score 0 of 320 good"},
 		}[r] {
 			if !strings.Contains(fmt.Sprint(got.Findings), want) {
 				t.Errorf("got %v, want %s", got.Findings, want)

@@ -30,9 +30,12 @@ const (
 	Fifth   Release = "fff119cf"
 	Sixth   Release = "8725c83b"
 	Seventh Release = "8408f020"
+	Eighth  Release = "58c5d326"
 
 	// Trial has the samples that Third wrote for an installation without tenants. It has no tokens of its own.
 	Trial = Third + "/trial"
+	// Parts has a bucket that single packages of Eighth wrote. It has no tokens either.
+	Parts = Eighth + "/parts"
 )
 
 // ClusterSecret is cluster.secret of the samples from Redis and of those in calls.
@@ -43,7 +46,7 @@ func Keys() seal.Keys { return seal.New([]byte("console-secret-of-the-released-s
 
 // Each runs f as a subtest for each release.
 func Each(t *testing.T, f func(t *testing.T, r Release)) {
-	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh} {
+	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth} {
 		t.Run(string(r), func(t *testing.T) { f(t, r) })
 	}
 }
@@ -107,6 +110,10 @@ type Tokens struct {
 	EnrolForm, EnrolSecret string // the form's hidden field, and the secret that it showed
 
 	Sure string // of the sixth release: the digest's link to its sure spam
+
+	// The eighth release has these, and Token, ByPortal and ByCommand.
+	ToLists     string // a mailed sign-in link that leads to the lists of ann@school.test
+	VaultDigest string // a link from the digest of sue@shop.test, whose mail is in the vault
 }
 
 // Bubble runs f in virtual time, from the moment when the samples were made, so that none has expired.
