@@ -193,3 +193,19 @@ func TestReleasedPodSearchesByMessageID(t *testing.T) {
 		}
 	})
 }
+
+// The release asks for the delivered or diverted mail of teacher1, whose alias is teacher2.
+func TestReleasedPodSearchesWithAliases(t *testing.T) {
+	released.Eighth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		at := time.Now().Add(-time.Hour)
+		rejected := ordinary(4, at)
+		rejected.Verdict, rejected.To[0].Address = "rejected", "teacher1@school.test"
+		l := one(withReleasedKey(), rejected, ordinary(3, at), ordinary(1, at), ordinary(2, at.Add(time.Second)))
+		answer := l.answerSearch(t.Context(), []byte(released.Eighth.Read(t, "calls/32-call")))
+		logs, nodes := pods(withReleasedKey(), "asking", "answering")
+		nodes[1].Handle(searchCall, func(context.Context, []byte) []byte { return answer })
+		if got, want := ids(t, logs[0], Query{Owners: everybody}), []string{number(2), number(1)}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}

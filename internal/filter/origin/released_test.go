@@ -1,6 +1,7 @@
 package origin
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -33,4 +34,29 @@ func TestReleasedOriginsAreTakenOver(t *testing.T) {
 	if got, want := m.answerMany(t.Context(), []byte(released.Fifth.Read(t, "calls/53-call"))), released.Fifth.Read(t, "calls/53-answer"); string(got) != want {
 		t.Errorf("got the answer %q, want %q", got, want)
 	}
+}
+
+// With the message that the release has stored, a pod answers as the release did.
+func TestReleasedCopiesAreFound(t *testing.T) {
+	readCall := func(name string) []byte { return []byte(released.Eighth.Read(t, "calls/"+name)) }
+	var theirs, ours recalled
+	if !decode(readCall("55-answer"), &theirs) || len(theirs.Copies) != 1 || !theirs.Copies[0].Text {
+		t.Fatalf("the release's answer gives %+v", theirs)
+	}
+	released.Eighth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		time.Sleep(time.Hour) // these samples were made apart from the others
+		objects := sealed.Objects{Stores: store.NewSet(released.Parts.Store(t)), Keys: released.Keys()}
+		m := New(beside{}, &Archive{Objects: objects, Keep: 24 * time.Hour})
+		o, err := m.Find(t.Context(), theirs.Copies[0].ID)
+		if err != nil || len(o.Whole) == 0 {
+			t.Fatalf("got %+v, %v", o, err)
+		}
+		m.inherit([]Origin{o})
+		if !decode(m.answerCopies(t.Context(), readCall("55-call")), &ours) || !slices.Equal(ours.Copies, theirs.Copies) {
+			t.Errorf("got the copies %+v, want %+v", ours.Copies, theirs.Copies)
+		}
+		if got, want := m.answerMany(t.Context(), readCall("53-call")), readCall("53-answer"); !slices.Equal(got, want) {
+			t.Errorf("got the answer %q, want %q", got, want)
+		}
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"log/slog"
+	"slices"
 	"testing"
 	"time"
 
@@ -92,11 +93,7 @@ func TestReleasedOutageAndEndAreTakenOver(t *testing.T) {
 
 func TestReleasedMailboxHasTakenMail(t *testing.T) {
 	released.Seventh.Bubble(t, func(t *testing.T, _ released.Tokens) {
-		pod := cluster.New(cluster.Config{Secrets: released.Second.Secrets(t)})
-		tables := &persist.Tables{Keys: released.Keys(), Log: slog.Default(), Pod: pod, Stores: store.NewSet(released.Seventh.Store(t))}
-		go tables.Run(t.Context())
-		time.Sleep(time.Minute)
-		w := New(Config{Pods: pod})
+		w := watchTablesOf(t, released.Seventh)
 		if !w.HasDelivered(time.Now()) {
 			t.Error("no delivery is known")
 		}
@@ -107,4 +104,55 @@ func TestReleasedMailboxHasTakenMail(t *testing.T) {
 			}
 		}
 	})
+}
+
+// In the samples of 0.8.0, a server calls 5 of 12 people unknown.
+func TestReleasedPartialOutageKeepsItsMailboxes(t *testing.T) {
+	var asked []place
+	released.Eighth.ReadJSON(t, "calls/58-call", &asked)
+	at := asked[0]
+	told := New(Config{Pods: olderPod{answer: released.Eighth.Read(t, "calls/58-answer")}}).askPods(t.Context(), asked)[at]
+	if len(told) != 1 || !told[0].IsPartial || told[0].Blame != noMailbox || len(told[0].Keys) != 5 {
+		t.Fatalf("the call gives %+v", told)
+	}
+
+	restarted := newSite(t, 1, 0)
+	restarted.Keys = released.Keys()
+	for key, value := range released.Eighth.Registers(t, numbering.OutageRegister) {
+		restarted.Put(numbering.OutageRegister, key, value, time.Hour)
+	}
+	restarted.Resume(t.Context(), nil)
+	if s := restarted.places[at].findStreak(told[0].symptom); s == nil || !s.IsPartial {
+		t.Fatalf("the registers give %+v", s)
+	}
+
+	// Only with the same checksums can a delivery to these people end the outage.
+	present := newFirm(t, 12)
+	present.repeat(5, time.Second, func(i int) { present.sendTo(i, unknown) })
+	want := slices.Sorted(slices.Values(told[0].Keys))
+	for source, s := range map[string]*site{"the registers": restarted, "new failures": present} {
+		if got := slices.Sorted(slices.Values(s.places[at].listFailed(told[0].symptom))); !slices.Equal(got, want) {
+			t.Errorf("%s give the mailboxes %v, want %v", source, got, want)
+		}
+	}
+}
+
+func TestReleasedDomainHasTakenMail(t *testing.T) {
+	released.Eighth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		w := watchTablesOf(t, released.Eighth)
+		for domain, want := range map[string]bool{"school.test": true, "firm.test": false} {
+			if w.hasTakenMail(nameDomain(domain), time.Now()) != want {
+				t.Errorf("%s took mail: want %v", domain, want)
+			}
+		}
+	})
+}
+
+// watchTablesOf returns a Watch whose pod has read the labels in a release's bucket. It needs virtual time.
+func watchTablesOf(t *testing.T, r released.Release) *Watch {
+	pod := cluster.New(cluster.Config{Secrets: released.Second.Secrets(t)})
+	tables := &persist.Tables{Keys: released.Keys(), Log: slog.Default(), Pod: pod, Stores: store.NewSet(r.Store(t))}
+	go tables.Run(t.Context())
+	time.Sleep(time.Minute)
+	return New(Config{Pods: pod})
 }

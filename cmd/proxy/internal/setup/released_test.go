@@ -4,6 +4,7 @@ import (
 	"os"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,4 +50,28 @@ func TestReleasedPlansOfChangesAreRecalled(t *testing.T) {
 			t.Errorf("%s: got %+v, want %+v", sample, a, want)
 		}
 	}
+}
+
+func TestReleasedAnswersOnAStoreAreRecalled(t *testing.T) {
+	if a := readAnswers(released.Eighth.Path(t, "setup.yaml")); a == nil || a.Check() != nil || a.Store != storeMail || a.Operator != "it@y.test" {
+		t.Errorf("the configuration has %+v", a)
+	}
+	if a := readAnswers(released.Eighth.Path(t, "setup-store")); !reflect.DeepEqual(a, &Answers{Store: storeMail}) {
+		t.Errorf("the plan has %+v", a)
+	}
+}
+
+// The first setup only supplies the keys that the release's file names.
+func TestReleasedConfigurationLoadsAndStays(t *testing.T) {
+	h := newHost(t)
+	a := h.answers()
+	a.Store = storeMail
+	h.mustSetup(a, true, "")
+	h.write(ConfigFile, strings.NewReplacer("/etc/", h.Root+"/etc/", "/var/", h.Root+"/var/").Replace(released.Eighth.Read(t, "setup.yaml")))
+	if l := h.load(); l.Quarantine != "vault" || len(l.Stores) != 1 {
+		t.Errorf("got the quarantine %q and %d stores", l.Quarantine, len(l.Stores))
+	}
+	before := h.snapshot()
+	wantWords(t, h.mustSetup(Answers{}, false, ""), "This host is set up")
+	h.wantUnchanged(before)
 }
