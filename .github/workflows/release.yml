@@ -18,7 +18,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: '1.26'   # go.mod names the oldest patch that works, which lacks later security fixes
+          check-latest: true
           cache: false   # nothing that another run has left goes into a release
       - run: make packages TAG="$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v6
