@@ -10,12 +10,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/bits"
 	"strings"
 	"unicode"
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
+	"github.com/ulikunitz/xz/lzma"
 )
 
 const (
@@ -75,8 +75,8 @@ func findPacking(head []byte) string {
 	return ""
 }
 
-// unpack reads the messages inside s, which begins with head.
-func (r *Reader) unpack(s source, packing string, head []byte) (err error) {
+// unpack reads the messages inside s.
+func (r *Reader) unpack(s source, packing string) (err error) {
 	if s.depth == maxDepth {
 		return errDeep
 	}
@@ -96,14 +96,10 @@ func (r *Reader) unpack(s source, packing string, head []byte) (err error) {
 	case "bzip2":
 		in = bzip2.NewReader(s.in)
 	case "xz":
-		// The library takes the memory that each block asks for, and only the first can be seen from here.
 		if r.single || r.foreign {
 			return anXZ
 		}
-		if asksLargeWindow(head, window) {
-			return errWindow
-		}
-		in, err = xz.NewReader(s.in)
+		in, err = xz.ReaderConfig{DictCap: int(window)}.NewReader(s.in)
 	case "zstd":
 		var z *zstd.Decoder
 		if z, err = zstd.NewReader(s.in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(window), zstd.WithDecoderMaxMemory(window)); err == nil {
@@ -121,21 +117,10 @@ func explainUnpacking(packing string, err error) error {
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF), err == io.EOF:
 		return fmt.Errorf("a %s file that is cut off", packing)
-	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
+	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded), errors.As(err, new(*lzma.ErrDictSize)):
 		return errWindow
 	}
 	return err
-}
-
-// asksLargeWindow reads the property of the LZMA2 filter in the first block of an xz file, where 22 means 8 MiB and 28 means 64 MiB.
-func asksLargeWindow(head []byte, most uint64) bool {
-	const streamHeader = 12
-	if len(head) <= streamHeader {
-		return false
-	}
-	block := head[streamHeader:min(len(head), streamHeader+4*int(head[streamHeader]))]
-	at := bytes.LastIndex(block, []byte{0x21, 1})
-	return at >= 0 && at+2 < len(block) && int(block[at+2]) > 2*(bits.Len64(most)-13)
 }
 
 // inside returns the source for what comes out of s.

@@ -154,7 +154,7 @@ func (r *Reader) readSource(s source) error {
 	}
 	s.in = in
 	if p := findPacking(head); p != "" {
-		return r.unpack(s, p, head)
+		return r.unpack(s, p)
 	}
 	if bytes.HasPrefix(head, []byte(compoundMagic)) {
 		return r.readOutlook(s)

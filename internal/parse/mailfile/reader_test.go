@@ -5,8 +5,10 @@ import (
 	"archive/zip"
 	"bytes"
 	"compress/gzip"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"math/rand/v2"
 	"os"
@@ -144,7 +146,8 @@ func TestRefusals(t *testing.T) {
 	locked := []byte(zipped("1.eml", plain))
 	locked[bytes.Index(locked, []byte("PK\x01\x02"))+8] |= 1
 	greedy := []byte(xzipped(plain))
-	greedy[bytes.Index(greedy, []byte{0x21, 1})+2] = 40
+	greedy[bytes.Index(greedy, []byte{0x21, 1})+2] = 29                           // 96 MiB
+	binary.LittleEndian.PutUint32(greedy[20:], crc32.ChecksumIEEE(greedy[12:20])) // of the block's header
 	// widen returns a zstd frame with one raw block, which asks for a window of 64 MiB.
 	widen := func(s string) string {
 		return "\x28\xb5\x2f\xfd\x00\x80" + string([]byte{byte(len(s)<<3 | 1), byte(len(s) >> 5), byte(len(s) >> 13)}) + s
@@ -164,7 +167,7 @@ func TestRefusals(t *testing.T) {
 		{plain + strings.Repeat("x", testLimit), "limit for a message, 1048576 bytes"},
 		{gzipped(gzipped(gzipped(gzipped(gzipped(plain))))), "limit, 4 times"},
 		{gzipped(bomb), "limit, 64 MiB and 200 times"}, {string(greedy), "window above the limit"},
-		{widen(widen(plain)), "8 MiB inside"},
+		{xzipped(plain) + string(greedy), "window above the limit"}, {widen(widen(plain)), "8 MiB inside"},
 	} {
 		if got, err := readAll(strings.NewReader(c[0])); len(got) > 0 || err == nil || !strings.Contains(err.Error(), c[1]) {
 			t.Errorf("%.40q: %d messages, %v; want %q", c[0], len(got), err, c[1])
