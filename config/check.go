@@ -221,6 +221,10 @@ func (l *File) checkConsole() {
 	c := &l.Console
 	for i, t := range c.Tokens {
 		l.checkTenant(t.Tenant, fmt.Sprintf("console.tokens[%d].tenant", i))
+		if t.Role == "operator" && t.Tenant != "" {
+			l.Warnf(fmt.Sprintf("console.tokens[%d].role", i),
+				`the token %q has a tenant, so it is only an admin of %q; write "role: admin", or leave out the tenant to make it an operator`, t.Name, t.Tenant)
+		}
 	}
 	l.ConsoleCertificate = l.certificate(c.TLS, "console.tls")
 	l.checkWebhook()

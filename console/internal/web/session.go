@@ -132,6 +132,9 @@ func (p Pass) WayIn() way { return cmp.Or(p.Way, ByMail) }
 
 // appointed returns a person with a role but without a mailbox.
 func (c *Sessions) appointed(name string, r Role, tenant string) *Person {
+	if tenant != "" {
+		r = min(r, Admin) // an operator would reach all tenants
+	}
 	p := &Person{Name: name, All: r == Operator, Tenants: map[string]Role{}}
 	if r == Helpdesk || r == Admin {
 		p.Tenants[tenant] = r
@@ -212,7 +215,7 @@ func (c *Sessions) tokenHolder(token string) *Person {
 	if _, exists := c.setup.Resolver.Tenant(tenant); !ok || !exists || tenant == "" {
 		return nil
 	}
-	return c.appointed("token "+t.Name, min(roleNamed(t.Role), Admin), tenant)
+	return c.appointed("token "+t.Name, roleNamed(t.Role), tenant)
 }
 
 func (c *Sessions) SetSealed(q *Call, cookie, purpose string, content any, life time.Duration) {
