@@ -156,7 +156,7 @@ type Token struct {
 	Name   string `key:"name" needs:"yes" doc:"Name in the list of changes."`
 	Token  Secret `key:"token" check:"token" needs:"yes" doc:"At least 16 bytes, from a file."`
 	Role   string `key:"role" default:"helpdesk" oneof:"helpdesk|admin|operator" doc:"What the program may see and do."`
-	Tenant string `key:"tenant" doc:"Tenant whose mail the program may see. Unset: all."`
+	Tenant string `key:"tenant" doc:"Tenant whose mail the program may see. With it, the role operator counts as admin. Unset: all."`
 }
 
 type Tracking struct {
@@ -267,6 +267,8 @@ type Certificate struct {
 
 type Admin struct {
 	Address ListenAddress `key:"address" default:"127.0.0.1:8025" restart:"yes" doc:"Where /livez, /readyz and /metrics are served. Commands such as reload are accepted here as well, but only from this host. none turns all of it off."`
+	// Users is nil if the key is not set. A plain slice would also keep programs from comparing two Admins.
+	Users *[]string `key:"users" doc:"Accounts of this host that may run commands: names, numbers in quotes, and groups as \"@name\". The service's own account always may. Unset: every account may. See install.md#who-may-run-commands."`
 }
 
 type Route struct {

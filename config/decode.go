@@ -155,6 +155,9 @@ func setDefaults(v reflect.Value) {
 
 // textNode returns text as a node for a value of type t. Commas separate the items of a list.
 func textNode(t reflect.Type, text string, at Position) *node {
+	if t.Kind() == reflect.Pointer && !isScalar(t) {
+		t = t.Elem()
+	}
 	if t.Kind() != reflect.Slice || isScalar(t) {
 		return &node{at: at, kind: bare, text: text}
 	}

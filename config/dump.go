@@ -94,8 +94,8 @@ func (p printer) value(v reflect.Value, path string) string {
 			return " {}"
 		}
 		return ""
-	case v.Kind() == reflect.Slice && !isScalar(v.Type()):
-		return p.list(v, path)
+	case reflect.Indirect(v).Kind() == reflect.Slice && !isScalar(v.Type()):
+		return p.list(reflect.Indirect(v), path)
 	case v.Kind() == reflect.Map:
 		var out strings.Builder
 		names := v.MapKeys()

@@ -20,7 +20,7 @@ import (
 
 // hostSettings matches the paths of the settings that are a host's own.
 var hostSettings = regexp.MustCompile(`^(hostname|(acme|admin|console|cluster|listeners\[\d+\])\.address|cluster\.(advertise|peers|redis_client_cert)|` +
-	`console\.tls|listeners\[\d+\]\.tls\.(cert|key|certs)|(relay\.)?routes\[\d+\]\.(source_address|ehlo_name|client_cert))$`)
+	`admin\.users|console\.tls|listeners\[\d+\]\.tls\.(cert|key|certs)|(relay\.)?routes\[\d+\]\.(source_address|ehlo_name|client_cert))$`)
 
 // setHashes computes Hash and SharedHash.
 func (l *File) setHashes() {

@@ -125,6 +125,7 @@ var lineMistakes = []struct {
 	{regexp.MustCompile(`([\w.]+): +"(?:[^"\\]|\\.)*$`), `"%s": the quote at its beginning is not closed`},
 	{regexp.MustCompile(`^\s*(?:- +)*([\w.]+): +'(?:[^']|'')*'[^'\s,}\]]`), `"%s": put it into double quotes, as it has an apostrophe`},
 	{regexp.MustCompile("([\\w.]+): *[@`%!][^\\s]"), `"%s": put its value into quotes, as it begins with a character that means something else`},
+	{regexp.MustCompile(`(?:^\s*- +|[\[,] *)@\w`), "put an item that begins with @ into quotes"},
 	{regexp.MustCompile(`^\s*(?:- +)*([\w.]+): +[^\s"'{\[#][^#]*: `), `"%s": put its value into quotes, as it has a colon and a space`},
 }
 

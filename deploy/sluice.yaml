@@ -10,7 +10,9 @@ listeners:
   - address: 0.0.0.0:2525            # the MX record, or a load balancer, leads here
     # proxy_protocol: {trusted: ["10.1.0.0/16"]}
     # tls: {cert: /etc/sluice/mx.pem, key: /etc/sluice/mx.key}
-admin: {address: 127.0.0.1:8025}     # /livez /readyz /metrics
+admin:
+  address: 127.0.0.1:8025            # /livez /readyz /metrics, and commands
+  users: [root, "@sluice-keys"]      # the accounts and groups that may run commands
 
 # What people see in a browser: docs/console.md.
 console:

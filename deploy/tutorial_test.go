@@ -37,6 +37,7 @@ func followTutorial(t *testing.T) {
 	}
 	w.checkQueue()
 	w.editConfiguration()
+	w.checkOtherAccounts()
 	w.run(findCommands(t, out, "The way back"))
 	w.checkPostfixIsBack()
 }

@@ -43,7 +43,7 @@ listeners:
     name: far
     proxy_protocol: {trusted: ["127.0.0.1"]}
   - {address: "%s", name: out, relay: true}
-admin: {address: "%s"}
+admin: {address: "%s", users: [root]}
 dns: {servers: ["%s"]}
 dns_lists:
   - {name: demo, zone: listed.test, ask: [ip], codes: {"127.0.0.2": 15, "127.0.0.10": 4}}

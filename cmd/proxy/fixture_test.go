@@ -73,7 +73,7 @@ func lineOf(t testing.TB, c config.Privacy, rec *stream.Record) string {
 
 // A host is "sluice run" in this process.
 type host struct {
-	t           *testing.T
+	t           testing.TB
 	log         logBuffer
 	mail, admin string // the addresses of the first listener, and of commands
 	stop        func()
@@ -85,7 +85,7 @@ var (
 )
 
 // startHost runs a configuration, with a name server that knows nothing, and returns when it is ready.
-func startHost(t *testing.T, src config.Source, flags ...string) *host {
+func startHost(t testing.TB, src config.Source, flags ...string) *host {
 	t.Helper()
 	h, ended := &host{t: t}, make(chan struct{})
 	args := []string{"run", "--config", src.File, "--set", "shutdown.delay=0s", "--set", "log.format=json", "--set", "dns.servers=" + smtptest.StartDNS(t).Addr}

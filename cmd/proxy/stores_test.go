@@ -11,7 +11,7 @@ import (
 )
 
 // askAdmin sends a request to a pod's admin address.
-func askAdmin(t *testing.T, admin, method, path, body string) (status int, text string) {
+func askAdmin(t testing.TB, admin, method, path, body string) (status int, text string) {
 	t.Helper()
 	request, err := http.NewRequest(method, "http://"+admin+path, strings.NewReader(body))
 	if err != nil {

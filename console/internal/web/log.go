@@ -26,7 +26,7 @@ type Log struct {
 func (c *Log) Logger() *slog.Logger { return c.conf.Log }
 
 func (q *Call) actor() audit.Actor {
-	return audit.Actor{Who: NameAuthor(q.Who.Name), Peer: q.RemoteAddr}
+	return audit.ActorOf(q.Request, NameAuthor(q.Who.Name))
 }
 
 // SignIn writes the line for a session that begins.

@@ -29,7 +29,7 @@ func TestFormats(t *testing.T) {
 		"postfix": `^Mar  4 05:06:07 \S+ sluice/console\[\d+\]: msg=change ` + fields,
 	} {
 		trail, out, _ := newTrail(format)
-		trail.Changed(Actor{"ann@school.test", "192.0.2.7:4711"}, Change{Tenant: "school", Owner: "ann@school.test", Kind: "subject_mark", After: "a\nb"})
+		trail.Changed(Actor{Who: "ann@school.test", Peer: "192.0.2.7:4711"}, Change{Tenant: "school", Owner: "ann@school.test", Kind: "subject_mark", After: "a\nb"})
 		if !regexp.MustCompile(want).MatchString(out.String()) {
 			t.Errorf("%s: %s", format, out)
 		}
@@ -91,7 +91,7 @@ func FuzzHide(f *testing.F) {
 func TestRefusalsAreBounded(t *testing.T) {
 	trail, out, now := newTrail("logfmt")
 	for i := range 100 {
-		trail.SignIn(Actor{fmt.Sprint(i), fmt.Sprintf("192.0.2.%d:%d", i/2, i)}, SignIn{Way: "mail", Claimed: true})
+		trail.SignIn(Actor{Who: fmt.Sprint(i), Peer: fmt.Sprintf("192.0.2.%d:%d", i/2, i)}, SignIn{Way: "mail", Claimed: true})
 		trail.Refused(Actor{Who: "ann"}, Change{Kind: "admin", Name: fmt.Sprint(i)})
 	}
 	trail.SignIn(Actor{Who: "ann"}, SignIn{Way: "issuer"})

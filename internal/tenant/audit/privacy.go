@@ -38,6 +38,11 @@ var (
 	address = regexp.MustCompile(`(?:"(?:[^"\\]|\\.)*"|[^\s"'<>(),;:\[\]@][^\s"<>(),;:\[\]@]*)@(?:\[[^\]\s]*\]|[\pL\pM\pN._\\-]*)`)
 )
 
+// HideAddresses returns a JSON document with a mark in place of each mail address.
+func HideAddresses(document []byte) []byte {
+	return []byte(Privacy{Level: "none"}.hideInJSON(string(document)))
+}
+
 // hideInJSON is hide for a text that may be JSON, whose escapes and quotes are no part of an address.
 func (p Privacy) hideInJSON(text string) string {
 	if !json.Valid([]byte(text)) {

@@ -39,12 +39,6 @@ func New(c Config) *Trail {
 	return &Trail{Config: c, pod: pod}
 }
 
-// An Actor is somebody who does something.
-type Actor struct {
-	Who  string // a mailbox, or the name of a token
-	Peer string // the other end of the connection, as HOST:PORT; "": there is none
-}
-
 // A SignIn is the beginning of a session, or its refusal.
 type SignIn struct {
 	Role, Tenant, Way string
@@ -103,7 +97,7 @@ func (t *Trail) Changed(by Actor, changes ...Change) {
 // Refused writes a line change for a change that the actor may not make.
 func (t *Trail) Refused(by Actor, c Change) {
 	if t != nil {
-		t.writeRefusal("change", "", by.Who+" "+c.Kind, by, c.fields(false))
+		t.writeRefusal("change", "", by.Who+" "+by.Account+" "+c.Kind, by, c.fields(false))
 	}
 }
 
@@ -131,6 +125,9 @@ func (t *Trail) write(msg string, by Actor, lines ...[]any) {
 	}
 	for _, fields := range lines {
 		fields = slices.Concat([]any{"who", by.Who}, fields)
+		if by.Account != "" {
+			fields = append(fields, "account", by.Account)
+		}
 		for i := 1; i < len(fields); i += 2 {
 			if text, is := fields[i].(string); is {
 				fields[i] = privacy.clean(text)

@@ -23,7 +23,7 @@ routes:
 `
 
 // GoodConfig returns a source whose file is good and has extra at its end.
-func GoodConfig(t *testing.T, extra string) config.Source {
+func GoodConfig(t testing.TB, extra string) config.Source {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "sluice.yaml")
 	WriteFile(t, file, BaseConfig+extra)
@@ -31,7 +31,7 @@ func GoodConfig(t *testing.T, extra string) config.Source {
 }
 
 // WriteFile writes a file that only its owner can read.
-func WriteFile(t *testing.T, name, text string) {
+func WriteFile(t testing.TB, name, text string) {
 	t.Helper()
 	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

@@ -82,10 +82,11 @@ func (l *Loaded) checkLLM() {
 
 // ListNotes returns what an operator should know of a valid configuration, although it may well be meant.
 func (l *Loaded) ListNotes() config.Problems {
+	notes := append(l.listAdminNotes(), l.WideRights()...)
 	if l.LLMSettings == nil {
-		return l.WideRights()
+		return notes
 	}
-	return append(l.WideRights(), l.ProblemAt("llm.url", l.DescribeLLM(), true))
+	return append(notes, l.ProblemAt("llm.url", l.DescribeLLM(), true))
 }
 
 // DescribeLLM says what goes to the language model, which must be on.

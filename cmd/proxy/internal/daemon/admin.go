@@ -38,6 +38,7 @@ func (p *Proxy) serveWeb(name string, handler http.Handler, level slog.Level) *w
 	s := &webServer{http: http.Server{
 		Handler: handler, ReadHeaderTimeout: webHeaderWait, ReadTimeout: webReadWait, WriteTimeout: WebWriteWait,
 		IdleTimeout: webIdle, MaxHeaderBytes: webHeader, ErrorLog: slog.NewLogLogger(p.log.Handler(), level),
+		ConnContext: withClient,
 	}}
 	for _, socket := range p.sockets {
 		if socket.Name != name || !p.site.Config().IsWebSocket(name) {
@@ -66,20 +67,21 @@ func (s *webServer) stop() {
 }
 
 func (p *Proxy) adminHandler() http.Handler {
-	mux := http.NewServeMux()
+	mux, gate := http.NewServeMux(), adminGate{p.site}
 	mux.HandleFunc("GET /livez", p.serveLive)
 	mux.HandleFunc("GET /readyz", p.serveReady)
 	mux.HandleFunc("GET /metrics", p.serveMetrics)
-	mux.Handle("POST /-/reports", p.reports.forReporters(oneByOne(p.reports.serveReport)))
+	mux.Handle("POST /-/reports", gate.forReporters(oneByOne(p.reports.serveReport)))
 	if c := p.reports.campaigns; c != nil && c.public != nil {
 		mux.HandleFunc("GET /feed", p.reports.serveFeed)
 	}
-	mux.Handle("/-/", forOperators(p.controlHandler()))
+	mux.Handle("GET /-/status", gate.forMonitors(p.status.summarise))
+	mux.Handle("/-/", gate.forOperators(p.controlHandler()))
 	if p.options.Inbox != nil {
 		mux.HandleFunc("GET /demo/inbox", p.options.Inbox)
 	}
 	if p.site.Config().Console.Address == "" {
-		mux.Handle("/", forOperators(p.console))
+		mux.Handle("/", forThisHost(p.console)) // it has its own sign-in
 	}
 	return mux
 }

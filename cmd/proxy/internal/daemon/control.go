@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
-	"net/netip"
 	"strings"
 
 	"sluice/config"
@@ -18,7 +16,6 @@ func (p *Proxy) controlHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /-/reload", p.serveReload)
 	mux.HandleFunc("GET /-/cluster", func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, p.pod.status(p.unready.Load() == nil)) })
-	mux.HandleFunc("GET /-/status", p.status.serveStatus)
 	mux.HandleFunc("GET /-/lists", p.lists.serveLists)
 	mux.HandleFunc("POST /-/lists", p.lists.serveListAdd)
 	mux.HandleFunc("DELETE /-/lists", p.lists.serveListRemove)
@@ -31,36 +28,6 @@ func (p *Proxy) controlHandler() http.Handler {
 	mux.HandleFunc("POST /-/learn", p.teacher.serveLesson)
 	mux.HandleFunc("POST /-/forget", p.senders.serveForget)
 	return mux
-}
-
-// forOperators refuses requests from other hosts, and those that foreign web pages cause in a browser.
-func forOperators(h http.Handler) http.Handler {
-	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !fromHere(r) {
-			what, is := strings.CutPrefix(r.URL.Path, "/-/")
-			if !is {
-				what = "the console" // unless console.address is set
-			}
-			answer(w, http.StatusForbidden, what+" is for this host only")
-			return
-		}
-		h.ServeHTTP(w, r)
-	}))
-}
-
-// fromHere reports whether a request comes from this host and was sent to an IP address or "localhost". A
-// request to another name may come from a foreign web page whose name leads to this host (DNS rebinding).
-func fromHere(r *http.Request) bool {
-	from, err := netip.ParseAddrPort(r.RemoteAddr)
-	if err != nil || !from.Addr().Unmap().IsLoopback() {
-		return false
-	}
-	host, _, err := net.SplitHostPort(r.Host)
-	if err != nil {
-		host = strings.Trim(r.Host, "[]")
-	}
-	_, err = netip.ParseAddr(host)
-	return err == nil || strings.EqualFold(host, "localhost")
 }
 
 func answerJSON(w http.ResponseWriter, value any) {

@@ -11,6 +11,11 @@ import (
 
 // reportGaps adds the defaults that harm most sites. Each line ends once its key is written, with whatever value.
 func reportGaps(l *assemble.Loaded, inForce *policy.Snapshot, r *report) {
+	if l.LacksAdminUsers() {
+		r.say(problem.ConfigAdvice, "admin.users", `A web application or a shell user here can read and redirect everybody's mail. `+
+			`List the accounts of your own scripts too, and reload. See docs/install.md#who-may-run-commands.`,
+			"%s", assemble.AdminUsersAdvice)
+	}
 	if tenant, found := findUnsetForwarding(l); found && !setsForwarding(inForce) {
 		place := ""
 		if tenant != "" {

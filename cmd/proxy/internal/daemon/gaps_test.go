@@ -11,7 +11,7 @@ import (
 
 func TestStatusNamesGapsUntilTheirKeysAreWritten(t *testing.T) {
 	const (
-		base  = "hostname: mx.y.test\nlisteners: [{address: \":25\"}, {name: out, address: \"127.0.0.1:10026\", relay: true}]\n"
+		base  = "hostname: mx.y.test\nadmin: {users: [root]}\nlisteners: [{address: \":25\"}, {name: out, address: \"127.0.0.1:10026\", relay: true}]\n"
 		plain = "routes: [{domains: [Y.test], servers: [{address: \"127.0.0.1:9\"}], tls: none}]\nrelay: {clients: [{name: c, networks: [127.0.0.1/32]}]}\n"
 		firm  = "routes: [{domains: [y.test], tenant: t, servers: [{address: \"127.0.0.1:9\"}], tls: none}]\nrelay: {clients: [{name: c, tenant: t, networks: [127.0.0.1/32]}]}\n"
 		store = "console: {secret: 5e5e5e5e5e5e5e5e0123456789abcdef0123456789abcdef}\nstores: [{name: disk, url: \"file:///var/lib/sluice\"}]\n"

@@ -3,7 +3,6 @@ package daemon
 import (
 	"cmp"
 	"context"
-	"crypto/subtle"
 	"errors"
 	"fmt"
 	"io"
@@ -75,21 +74,6 @@ type Reported struct {
 	Traced   bool   `json:"traced,omitempty"` // it is known who sent the message
 	ID       string `json:"id,omitempty"`     // of the report
 	Result   string `json:"result"`           // as in console.Reported
-}
-
-// forReporters allows requests from this host, and from others if they have the token.
-func (rp *reporting) forReporters(h http.Handler) http.Handler {
-	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		token := string(rp.site.Config().Reports.Token)
-		given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-		switch {
-		case fromHere(r), token != "" && subtle.ConstantTimeCompare([]byte(given), []byte(token)) == 1:
-			h.ServeHTTP(w, r)
-		default:
-			w.Header().Set("WWW-Authenticate", "Bearer")
-			answer(w, http.StatusUnauthorized, "reports from other hosts need the token (reports.token)")
-		}
-	}))
 }
 
 const (

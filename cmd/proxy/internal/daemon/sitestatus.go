@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"sluice/internal/problem"
@@ -27,14 +26,14 @@ type SiteStatus struct {
 // countWait is how long "sluice status" waits for counts: 5 s, as monitors commonly give a plugin 10.
 const countWait = 5 * time.Second
 
-func (s *statusPage) serveStatus(w http.ResponseWriter, r *http.Request) {
-	now, gathered := time.Now().In(s.site.Zone("")), s.gather(r.Context(), nil)
+func (s *statusPage) summarise(ctx context.Context) SiteStatus {
+	now, gathered := time.Now().In(s.site.Zone("")), s.gather(ctx, nil)
 	all, hour := listProblems(gathered), gathered.Mail
 	out := SiteStatus{State: States[0], Headline: problem.HeadlineOfSite(all, hour, s.site.HasDelivered(), now), Problems: all, LastHour: &hour}
 	if len(all) > 0 {
 		out.State = States[min(max(all[0].Severity.Rank()-problem.Advice.Rank(), 0), len(States)-1)]
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), countWait)
+	ctx, cancel := context.WithTimeout(ctx, countWait)
 	defer cancel()
 	yesterday, today := stats.DayOf(now.Add(-24*time.Hour)), stats.DayOf(now)
 	found := s.site.Counter().Read(ctx, []string{yesterday, today}, stats.Selection{Tenant: stats.All})
@@ -46,5 +45,5 @@ func (s *statusPage) serveStatus(w http.ResponseWriter, r *http.Request) {
 		return counts
 	}
 	out.Today, out.Yesterday, out.Incomplete = count(today), count(yesterday), found.Lost || len(found.Silent) > 0
-	answerJSON(w, out)
+	return out
 }

@@ -30,7 +30,7 @@ func logCommand(here *site.Site, r *http.Request, changes ...audit.Change) {
 			changes[i].Owner = policy.TenantOwner + c.Tenant
 		}
 	}
-	here.Trail().Changed(audit.Actor{Who: site.CommandName, Peer: r.RemoteAddr}, audit.Summarise(changes)...)
+	here.Trail().Changed(audit.ActorOf(r, site.CommandName), audit.Summarise(changes)...)
 }
 
 // describeDoing returns the value of a change that teaches something, or takes that back.
