@@ -33,7 +33,7 @@ func (r *Recorder) appendPostfix(b []byte, rec *stream.Record, p *Privacy) []byt
 		}
 		b = r.postfixHead(b, rec, "smtpd", rec.Session)
 		b = append(append(b, "disconnect from "...), client...)
-		b = add(p.appendForeign(add(b, ", helo=<"), rec.Helo, nil), ">, stage=", rec.Stage, ", code=")
+		b = add(p.appendHelo(add(b, ", helo=<"), rec), ">, stage=", rec.Stage, ", code=")
 		return append(strconv.AppendInt(b, int64(rec.Code), 10), '\n')
 	}
 	id, to := postfixID(rec.ID), rec.Recipients
@@ -61,7 +61,7 @@ func (r *Recorder) appendPostfix(b []byte, rec *stream.Record, p *Privacy) []byt
 		b = p.appendPostfixRefusal(add(b, ": "), rec, &ended[i])
 		b = p.appendPostfixAddress(add(b, "; from="), rec.From)
 		b = p.appendPostfixAddress(add(b, " to="), to[i].To)
-		b = add(p.appendForeign(add(b, " helo=<"), rec.Helo, nil), ">\n")
+		b = add(p.appendHelo(add(b, " helo=<"), rec), ">\n")
 	}
 	return b
 }
@@ -157,7 +157,7 @@ func (p *Privacy) appendPostfixStatus(b []byte, rec *stream.Record, e *postfixEn
 			b = add(b, ": ")
 		}
 	}
-	return add(p.appendForeign(b, e.reply, rec), ")\n")
+	return add(p.appendForeign(b, p.maskClient(e.reply, rec.Peer), rec), ")\n")
 }
 
 // postfixStatus has Postfix's word for each first digit of a reply code.

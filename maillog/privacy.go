@@ -90,6 +90,11 @@ func (p *Privacy) appendForeign(b []byte, text string, rec *stream.Record) []byt
 	return appendForeign(b, text, rec)
 }
 
+// appendHelo appends the client's HELO name, as the settings allow.
+func (p *Privacy) appendHelo(b []byte, rec *stream.Record) []byte {
+	return p.appendForeign(b, p.maskClient(rec.Helo, rec.Peer), nil)
+}
+
 // appendLower appends s in lower case. It allocates only for letters beyond ASCII.
 func appendLower(b, s []byte) []byte {
 	for i, c := range s {

@@ -99,7 +99,7 @@ func (r *Recorder) fields(w *fieldWriter, rec *stream.Record, p *Privacy) {
 func senderFields(w *fieldWriter, rec *stream.Record, p *Privacy) {
 	var space [textSpace]byte
 	text(w, "peer", p.appendPeer(space[:0], rec.Peer))
-	text(w, "helo", p.appendForeign(space[:0], rec.Helo, nil))
+	text(w, "helo", p.appendHelo(space[:0], rec))
 	text(w, "tls", rec.TLS)
 	if rec.ID == "" {
 		return
@@ -204,8 +204,9 @@ func serverFields(w *fieldWriter, rec *stream.Record, p *Privacy) {
 	var space [textSpace]byte
 	text(w, "route", rec.Route)
 	text(w, "upstream", rec.Upstream)
-	text(w, "upstream_reply", p.appendForeign(space[:0], rec.Reply, rec))
-	text(w, "upstream_id", queueID(rec.Reply))
+	reply := p.maskClient(rec.Reply, rec.Peer)
+	text(w, "upstream_reply", p.appendForeign(space[:0], reply, rec))
+	text(w, "upstream_id", queueID(reply))
 	if rec.Code != 0 {
 		w.number("code", int64(rec.Code))
 	}
