@@ -301,7 +301,9 @@ func (r *decoder) body() bool {
 	if r.flags&entryHeld != 0 {
 		o.Hold, o.HeaderFrom, o.Subject = r.text(), r.text(), r.text()
 	}
-	o.Subject, o.HeaderFrom = strings.TrimLeft(o.Subject, erased), strings.TrimLeft(o.HeaderFrom, erased)
+	for text := range o.yieldErasable {
+		*text = strings.TrimLeft(*text, erased)
+	}
 	return !r.bad && len(r.rest) == 0
 }
 

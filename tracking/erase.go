@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"sluice/internal/cluster/pace"
 	"sluice/internal/store/sealed"
@@ -22,13 +24,18 @@ type eraseQuestion struct {
 	Tenures   map[string]*Tenure `json:",omitempty"`
 	Former    bool               `json:",omitempty"`
 	ID        string             `json:",omitempty"` // the same in all calls of one erasure
+	Findings  bool               `json:",omitempty"` // the caller knows eraseFindings and eraseChanged
+
+	changed atomic.Bool // for the caller: a pod or a store has had something to erase
 }
 
 // The answer is one octet with these flags. Version 0.4.0 has only the first.
 const (
-	eraseDone = 1 << iota // in memory
-	eraseNews             // the pod had not heard of this erasure
-	eraseBusy             // a write that began before is still under way
+	eraseDone     = 1 << iota // in memory
+	eraseNews                 // the pod had not heard of this erasure
+	eraseBusy                 // a write that began before is still under way
+	eraseFindings             // file names and details are erased too, which versions before 0.9.0 keep
+	eraseChanged              // the pod has had something to erase
 )
 
 const (
@@ -41,7 +48,8 @@ const (
 
 // EraseSubjects erases the subjects of all mail to a person's addresses, and of the outgoing mail from them, in all pods
 // and stores. The other recipients of a message keep its subject, until they are erased too. With former, the person is
-// whoever had the addresses before their present holder (SetTenures).
+// whoever had the addresses before their present holder (SetTenures). Senders' names, file names and the details of
+// findings go with the subjects.
 //
 // It returns the pods and stores that may still have some. To call it again does no harm.
 func (l *Log) EraseSubjects(ctx context.Context, addresses []string, former bool) (silent []string) {
@@ -55,7 +63,18 @@ func (l *Log) EraseSubjects(ctx context.Context, addresses []string, former bool
 // EraseTenures is EraseSubjects for the mail within a Tenure of each address, or for that outside. Nil is the Tenure of
 // the present holder.
 func (l *Log) EraseTenures(ctx context.Context, tenures map[string]*Tenure, outside bool) (silent []string) {
-	q := &eraseQuestion{1, slices.Sorted(maps.Keys(tenures)), maps.Clone(tenures), outside, rand.Text()}
+	_, silent = l.Erase(ctx, tenures, outside)
+	return silent
+}
+
+// Retention returns Config.Keep and Config.Hashed, which say what an erasure leaves.
+func (l *Log) Retention() (keep time.Duration, hashed bool) {
+	return l.ring.config.Keep, l.ring.config.Hashed
+}
+
+// Erase is EraseTenures, and also reports whether it has erased anything.
+func (l *Log) Erase(ctx context.Context, tenures map[string]*Tenure, outside bool) (changed bool, silent []string) {
+	q := &eraseQuestion{Version: 1, Addresses: slices.Sorted(maps.Keys(tenures)), Tenures: maps.Clone(tenures), Former: outside, ID: rand.Text(), Findings: true}
 	for address, present := range l.findTenures(q.Addresses...) {
 		if q.Tenures[address] == nil {
 			q.Tenures[address] = present
@@ -63,7 +82,7 @@ func (l *Log) EraseTenures(ctx context.Context, tenures map[string]*Tenure, outs
 	}
 	silent, late := l.tellErasure(ctx, q)
 	if l.archive == nil {
-		return silent
+		return q.changed.Load(), silent
 	}
 	for round := 0; round == 0 || len(late) > 0 && round < eraseRounds; round++ {
 		unsure := silent
@@ -76,7 +95,7 @@ func (l *Log) EraseTenures(ctx context.Context, tenures map[string]*Tenure, outs
 			break
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(append(silent, late...))))
+	return q.changed.Load(), slices.Compact(slices.Sorted(slices.Values(append(silent, late...))))
 }
 
 // tellErasure calls all pods until none is busy. late are those to which the erasure was news.
@@ -84,11 +103,18 @@ func (l *Log) tellErasure(ctx context.Context, q *eraseQuestion) (silent, late [
 	for n, busy := 0, true; busy && n < busyCalls; n++ {
 		silent, busy = nil, false
 		for name, answer := range l.ask(ctx, eraseCall, q, l.answerErase) {
-			if len(answer) == 0 || answer[0]&eraseBusy != 0 {
-				silent, busy = append(silent, name), busy || len(answer) > 0
+			var flags byte
+			if len(answer) > 0 {
+				flags = answer[0]
 			}
-			if len(answer) > 0 && answer[0]&eraseNews != 0 {
+			if flags&eraseFindings == 0 || flags&eraseBusy != 0 {
+				silent, busy = append(silent, name), busy || flags&eraseBusy != 0
+			}
+			if flags&eraseNews != 0 {
 				late = append(late, name)
+			}
+			if flags&eraseChanged != 0 {
+				q.changed.Store(true)
 			}
 		}
 	}
@@ -111,7 +137,11 @@ func (l *Log) eraseInStores(ctx context.Context, q *eraseQuestion) (failed, late
 		if !q.Former {
 			e.keys = l.archive.findKeys(e.present)
 		}
-		if err := e.eraseStored(ctx, l.archive.objectsIn(one)); err != nil {
+		changed, err := e.eraseStored(ctx, l.archive.objectsIn(one))
+		if changed {
+			q.changed.Store(true)
+		}
+		if err != nil {
 			l.archive.warn(ctx, "subjects in the history not erased", err)
 			failed = append(failed, one.Name())
 		}
@@ -131,13 +161,18 @@ func (l *Log) answerErase(ctx context.Context, body []byte) []byte {
 	lasting := l.newEraser(&q)
 	lasting.until = max(l.ring.config.Now().UnixMilli(), l.ring.activeSegment().last) + 1 // later mail keeps its subject
 	isNew, err := l.edits().Add(ctx, string(body), lasting.eraseObject)
+	answer := []byte{eraseDone}
 	for _, in := range allSeries {
-		l.newEraser(&q).eraseRemembered(l.ring.of(in))
+		if l.newEraser(&q).eraseRemembered(l.ring.of(in)) && q.Findings {
+			answer[0] |= eraseChanged
+		}
 	}
 	if l.archive != nil {
 		l.archive.held.dropAll()
 	}
-	answer := []byte{eraseDone}
+	if q.Findings {
+		answer[0] |= eraseFindings
+	}
 	if isNew && q.ID != "" {
 		answer[0] |= eraseNews
 	}

@@ -2,6 +2,7 @@ package tracking
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -152,5 +153,47 @@ func TestColleaguesKeepTheirSubjects(t *testing.T) {
 		}
 		l.EraseSubjects(t.Context(), []string{tom}, false)
 		wantErased(t, l, d)
+	}
+}
+
+func TestEraseFindingsWithoutSubjects(t *testing.T) {
+	const ann, tom = "ann@school.test", "tom@school.test"
+	withFile := func(n int) *Outcome {
+		o := withSubject(n, "", ann, tom)
+		o.Findings = []Finding{{Module: "av", Rule: "av.virus", Detail: "secret virus", File: "secret.pdf"}, {Module: "spool", Rule: waitedRule, Detail: "A.1"}}
+		return o
+	}
+	for _, isStored := range []bool{false, true} {
+		logs, _ := pods(atNoon(), "pod-1", "pod-2")
+		l, d := logs[0], newDepot("eu")
+		if l.archive = archiveOf(d); isStored {
+			gone := podOn(atNoon(), d)
+			gone.ring.Add(withFile(1))
+			gone.HandOver(t.Context())
+		} else {
+			logs[1].ring.Add(withFile(1))
+		}
+		for _, address := range []string{ann, tom} {
+			if o, _ := l.Get(t.Context(), withFile(1).ID, address); o.Findings[0].File != "secret.pdf" {
+				t.Errorf("%s before the erasure: %+v", address, o.Findings)
+			}
+			for _, want := range []bool{true, false} {
+				if changed, silent := l.Erase(t.Context(), map[string]*Tenure{address: nil}, false); changed != want || silent != nil {
+					t.Errorf("stored %t, %s: changed %t, want %t; silent %q", isStored, address, changed, want, silent)
+				}
+			}
+			if o, _ := l.Get(t.Context(), withFile(1).ID, address); o.Findings[0] != (Finding{Module: "av", Rule: "av.virus"}) || o.Arrival() != "A.1" {
+				t.Errorf("%s afterwards: %+v", address, o.Findings)
+			}
+		}
+		wantErased(t, l, d)
+	}
+}
+
+func TestErasureNamesPodsThatKeepFileNames(t *testing.T) {
+	logs, nodes := pods(atNoon(), "new", "old")
+	nodes[1].Handle(eraseCall, func(context.Context, []byte) []byte { return []byte{eraseDone} })
+	if silent := logs[0].EraseSubjects(t.Context(), []string{"ann@school.test"}, false); !slices.Equal(silent, []string{"old"}) {
+		t.Errorf("silent: %q", silent)
 	}
 }

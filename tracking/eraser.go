@@ -78,13 +78,10 @@ func (e *eraser) erase(s *segment) (changed bool) {
 			e.noteCopies(d)
 		}
 		switch {
-		case !hers || d.Subject == "" && !needsSubject(&d.Outcome):
+		case !hers || !d.hasErasable():
 		case !kept:
-			if d.Subject != "" {
-				clear(from(d.Subject)[:len(d.Subject)])
-			}
-			if d.HeaderFrom != "" && d.Hold == "" { // that of held mail may be its only address
-				clear(from(d.HeaderFrom)[:len(d.HeaderFrom)])
+			for text := range d.yieldErasable {
+				clear(from(*text)[:len(*text)])
 			}
 		default:
 			for _, to := range d.To {
@@ -129,30 +126,31 @@ func (e *eraser) mustRead(o *object) bool {
 }
 
 // eraseRemembered erases in a Ring. It locks that for one segment at a time, as new mail waits for it.
-func (e *eraser) eraseRemembered(r *Ring) {
+func (e *eraser) eraseRemembered(r *Ring) (changed bool) {
 	all, _ := r.segments()
 	for _, s := range all {
 		r.mu.Lock()
 		if r.active.count > 0 && r.active.serial == s.serial {
-			e.erase(&r.active.segment)
+			changed = e.erase(&r.active.segment) || changed
 		} else if i := slices.IndexFunc(r.older, func(k sealedSegment) bool { return k.serial == s.serial }); i >= 0 {
-			e.erase(&r.older[i].segment)
+			changed = e.erase(&r.older[i].segment) || changed
 		}
 		r.mu.Unlock()
 	}
+	return changed
 }
 
 var errStillChanging = errors.New("objects with such subjects are still being written")
 
 // eraseStored erases in one store. It lists again until it finds no new object with such subjects.
-func (e *eraser) eraseStored(ctx context.Context, objects sealed.Objects) error {
+func (e *eraser) eraseStored(ctx context.Context, objects sealed.Objects) (changed bool, _ error) {
 	done := map[string]bool{}
 	for range eraseRounds {
 		again, copies := false, len(e.copies)
 		for _, prefix := range seriesPrefixes {
 			names, err := objects.List(ctx, prefix, "")
 			if err != nil {
-				return err
+				return changed, err
 			}
 			for _, o := range parseObjects(names) {
 				if done[o.name] || !e.mustRead(&o) {
@@ -166,15 +164,16 @@ func (e *eraser) eraseStored(ctx context.Context, objects sealed.Objects) error 
 					err = nil
 				case err == nil && e.erase(&s):
 					again, err = true, objects.Put(ctx, o.name, s.octets, 1)
+					changed = changed || err == nil
 				}
 				if err != nil {
-					return err
+					return changed, err
 				}
 			}
 		}
 		if !again && len(e.copies) == copies {
-			return nil
+			return changed, nil
 		}
 	}
-	return errStillChanging
+	return changed, errStillChanging
 }

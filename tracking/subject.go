@@ -7,7 +7,7 @@ import "slices"
 const (
 	subjectModule = "subject.1" // with the version
 	subjectRule   = "subject.text"
-	// erased is the octet with which EraseSubjects overwrites a subject.
+	// erased is the octet with which an erasure overwrites a text.
 	erased = "\x00"
 )
 
@@ -48,9 +48,32 @@ func (r *Recipient) takeErased() {
 // hasSubject reports whether a message keeps its subject for a recipient's sake.
 func (r Recipient) hasSubject() bool { return !r.Erased && r.Tenant == "" && r.Code < 500 }
 
-// hideErased removes the subject from an outcome that is seen, or looked for, only as the mail of erased recipients.
+// yieldErasable yields the texts of an outcome that an erasure overwrites. Details quote no content, but they tell of it:
+// which banned word it had, or which virus.
+func (o *Outcome) yieldErasable(yield func(text *string) bool) {
+	next := func(text *string) bool { return *text == "" || yield(text) }
+	if !next(&o.Subject) || o.Hold == "" && !next(&o.HeaderFrom) { // that of held mail may be its only address
+		return
+	}
+	for i := range o.Findings {
+		f := &o.Findings[i]
+		isOfContent := o.Size > 0 && f.Module != "list" && f.Rule != waitedRule
+		if !next(&f.File) || isOfContent && !next(&f.Detail) {
+			return
+		}
+	}
+}
+
+func (o *Outcome) hasErasable() bool {
+	for range o.yieldErasable {
+		return true
+	}
+	return false
+}
+
+// hideErased removes these texts from an outcome that is seen, or looked for, only as the mail of erased recipients.
 func (m *matcher) hideErased(o *Outcome) {
-	if o.Subject == "" && !needsSubject(o) || !slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Erased }) {
+	if !slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Erased }) {
 		return
 	}
 	isShown := slices.ContainsFunc(o.To, Recipient.hasSubject)
@@ -60,8 +83,8 @@ func (m *matcher) hideErased(o *Outcome) {
 		}
 	}
 	if !isShown {
-		if o.Subject = ""; o.Hold == "" {
-			o.HeaderFrom = ""
+		for text := range o.yieldErasable {
+			*text = ""
 		}
 	}
 }
