@@ -24,7 +24,8 @@ type senderPage struct {
 	Time    time.Time
 	Title   string // of the tenant that the message was for
 	Contact string // an address or page for questions; "": none
-	Waiting bool   // his server will try again
+	Waiting bool   // his server will try again, unless Taken
+	Taken   bool   // his server got 250, but the message was quarantined or spooled
 	Why     string
 	// Some recipients of outgoing mail may have it, and its sender is one of the tenant's own people.
 	Outgoing bool
@@ -73,7 +74,10 @@ func (c *Pages) explainRefusal(q *web.Call) (any, error) {
 	t := c.setup.Tenant(o.Tenant)
 	page := &senderPage{ID: o.ID, Time: o.Time, Title: c.nameOrganisation(o), Contact: t.Contact, Waiting: end != tracking.Refused}
 	page.Outgoing, page.tenant = o.IsOutgoing(), o.Tenant
-	page.Why, page.Helps = tellSender(o)
+	page.Taken = (o.Verdict == "quarantined" || o.Verdict == spooled) && o.Code < 400 || page.Waiting && o.Arrival() != ""
+	if page.Why, page.Helps = tellSender(o); page.Taken && end == tracking.Waiting {
+		page.Why, page.Helps = "It has waited for the recipient’s mail server.", nil
+	}
 	return page, nil
 }
 
