@@ -148,6 +148,7 @@ var vaultQuestions = []question{
 	{"GET", "/copies/{id}/message", "/copies/ID/message?rcpt=BOX", "", [4]int{200, 403, 200, 200}},
 	{"POST", "/copies/restore", `/copies/restore {"rcpt":"BOX","ids":["ID"]}`, "", [4]int{200, 200, 200, 200}},
 	{"POST", "/copies/restore", `/copies/restore {"rcpt":"BOX","since":"2d"}`, "", [4]int{200, 403, 200, 200}},
+	{"POST", "/copies/{id}/delete", `/copies/ID/delete {"rcpt":"BOX"}`, "", [4]int{404, 404, 200, 200}},
 	{"DELETE", "/vault/{mailbox}", "/vault/BOX", "", [4]int{404, 404, 200, 200}},
 	{"POST", "/vault/{mailbox}/pass", `/vault/BOX/pass {"to":"bea@school.test"}`, "", [4]int{404, 404, 200, 200}},
 	{"GET", "/waiting", "/waiting?rcpt=BOX", "", [4]int{200, 200, 200, 200}},
@@ -456,7 +457,7 @@ func TestErase(t *testing.T) {
 	if r := admin.press("/vault/"+ann, "address", "tom@school.test"); r.Code != http.StatusBadRequest {
 		t.Errorf("with another address typed: %d", r.Code)
 	}
-	if page := text(admin.press("/vault/"+ann, "address", ann)); !strings.Contains(page, "Quarantined: 1. Copies: 1.") || !strings.Contains(page, "tracking.keep") || len(w.accesses()) != 1 {
+	if page := text(admin.press("/vault/"+ann, "address", ann)); !strings.Contains(page, "Quarantined messages: 1. Copies: 1.") || !strings.Contains(page, "These records expire by") || len(w.accesses()) != 1 {
 		t.Errorf("erased:\n%s", page)
 	}
 	if len(decode[mail.HeldPage](t, admin.send("GET", "/copies?rcpt=tom@school.test", "")).Copies) != 1 {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,7 @@ import (
 type vaultCommands struct {
 	Key    vaultKeyCommand    `cmd:"" help:"Print a new secret key for vault.key."`
 	Care   vaultCareCommand   `cmd:"" help:"Bring the stores up to date with each other, and remove what has expired."`
+	Delete vaultDeleteCommand `cmd:"" help:"Delete one mailbox's copy of a delivered or sent message, for good."`
 	Drop   vaultDropCommand   `cmd:"" help:"Delete a message that is damaged in all stores, or whose key is lost."`
 	Erase  vaultEraseCommand  `cmd:"" help:"Delete all quarantined mail and all copies of a mailbox, for good."`
 	Pass   vaultPassCommand   `cmd:"" help:"Give the stored mail of somebody who has left, or whose domain has moved, to another mailbox."`
@@ -69,6 +71,20 @@ func (c *vaultCareCommand) Run(a *app) error {
 	default:
 		return err
 	}
+}
+
+type vaultDeleteCommand struct {
+	ID   string `arg:"" help:"The id of the copy, as in the URL of its page in the console, or in the API's list of copies."`
+	Rcpt string `required:"" help:"The mailbox that has the copy." placeholder:"ADDRESS"`
+	adminFlags
+}
+
+func (c *vaultDeleteCommand) Run(a *app) error {
+	c.wait = upkeepWait
+	if _, err := c.api(a, http.MethodPost, "/copies/"+url.PathEscape(c.ID)+"/delete", nil, map[string]string{"rcpt": c.Rcpt}, new(struct{})); err != nil {
+		return err
+	}
+	return a.print("Deleted. Other recipients keep their copies, and the history keeps its record.\n")
 }
 
 type vaultDropCommand struct {
@@ -133,14 +149,15 @@ func (c *vaultEraseCommand) Run(a *app) error {
 	c.wait = upkeepWait
 	var r struct {
 		vault.Erased
-		Remains string
+		Removed, Remains string
 	}
 	text, err := c.api(a, http.MethodDelete, "/vault/"+url.PathEscape(c.Address), c.values(), nil, &r)
 	if err != nil {
 		return err
 	}
 	if !c.JSON {
-		text = fmt.Sprintf("Erased. Quarantined messages: %d. Copies: %d.\n%s", r.Held, r.Copies, r.Remains)
+		counts := fmt.Sprintf("Quarantined messages: %d. Copies: %d.", r.Held, r.Copies) // all that a pod before 0.9.0 says
+		text = cmp.Or(r.Removed, counts) + "\n" + r.Remains
 	}
 	return a.print(text + "\n")
 }

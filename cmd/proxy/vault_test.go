@@ -84,6 +84,11 @@ func TestVaultCareAndEraseCommands(t *testing.T) {
 			io.WriteString(w, `{"held": 1, "copies": 2, "waiting": 3}`)
 		}
 	})
+	mux.HandleFunc("POST "+consoleAPI+"/copies/copy_1/delete", func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); string(body) == `{"rcpt":"ann@y.test"}` {
+			io.WriteString(w, `{"state": "deleted"}`)
+		}
+	})
 	server := httptest.NewServer(mux)
 	defer server.Close()
 	admin := " --admin " + server.Listener.Addr().String()
@@ -97,6 +102,7 @@ func TestVaultCareAndEraseCommands(t *testing.T) {
 	wantCommand(t, "vault erase a/b@y.test"+admin, exitDone, "Quarantined messages: 1. Copies: 2.\nThe history stays.", "")
 	wantCommand(t, "vault erase ann@y.test"+admin, exitFailed, "", "Mail is waiting.")
 	wantCommand(t, "vault pass ann@y.test --holder former --to bea@y.test"+admin, exitDone, "Quarantined messages: 1. Copies: 2. Waiting: 3.", "")
+	wantCommand(t, "vault delete copy_1 --rcpt ann@y.test"+admin, exitDone, "Deleted.", "")
 	wantCommand(t, "vault erase care"+admin, exitFailed, "", "not the address of a mailbox")
 }
 

@@ -31,6 +31,28 @@ func (c *Pages) Treat(q *web.Call, rcpt, id, act string, o quarantine.Options) (
 	return held, answer, err
 }
 
+// DeleteCopy deletes a mailbox's copy of a message, which it returns. Only admins and operators may: copies are there to
+// undo what a user, or the thief of a password, has deleted.
+func (c *Pages) DeleteCopy(q *web.Call, rcpt, id string) (held quarantine.Held, answer quarantine.Answer, err error) {
+	if err := c.needVault(); err != nil {
+		return held, answer, err
+	}
+	mail := c.MailFor(q.Who)
+	switch held, err = mail.getFrom(q.Context(), CopyShelf, rcpt, id); {
+	case err != nil:
+	case !mail.Administers(held.Rcpt):
+		err = web.ErrForbidden
+	case held.IsStray(): // no mailbox can have the record of the deletion
+		err = mail.recordUse(q, held, settings.Erase)
+	}
+	if err != nil {
+		return held, answer, c.NotSaved(err)
+	}
+	held.State = quarantine.Released // like such a message, it has been delivered
+	answer, err = mail.decide(q, held, settings.Delete, quarantine.Options{})
+	return held, answer, err
+}
+
 // ErrUnwarned means that a copy of what staff have reported was not released, as its page had no warning.
 var ErrUnwarned = &web.Failure{Status: http.StatusConflict, Text: account.WarnOfReport("") + " Open the message if you still want it."}
 

@@ -12,49 +12,23 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/tenure"
-	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
 	"sluice/tracking"
 )
 
-// An Erasure is the page that erases a person's stored mail or passes it on, and its result.
-type Erasure struct {
-	vault.Erased
-	Remains string `json:"remains"` // what erasing does not reach
-	// Silent has the pods and stores whose history may still have her subjects.
-	Silent []string `json:"silent,omitempty"`
-
-	Mailbox string              `json:"-"`
-	Shared  bool                `json:"-"` // several people have had it, so the visitor has to say whom he means
-	Former  bool                `json:"-"` // he means those before the present one
-	Lent    bool                `json:"-"` // the address leads to another mailbox
-	Done    bool                `json:"-"`
-	Passed  *vaultaccess.Passed `json:"-"`
-	To      string              `json:"-"`
-	Wrong   *web.Failure        `json:"-"`
-}
-
 // Values of the parameter holder.
 const PresentHolder, FormerHolder = "present", "former"
 
-const sayRemains = "The record of each message, with its sender and recipients but without its subject, stays for as long as tracking.keep says. " +
-	"Other recipients of the same message keep the subject. " +
-	"What this person has reported or reviewed as a member of staff stays under her name, for up to 30 days; Reports lets you undo it. " +
-	"A bucket with versioning keeps old objects until its own rules remove them. " +
-	"Mail that was stored while the domain belonged to another tenant stays with that tenant."
-
-// Entries are filed under hashes of their key, so without it nobody can tell whose they are.
-const sayKeyMissing = "A key is missing from vault.key, and mail that it has sealed is not erased. If the operator adds it again, erase once more. "
+func readHolder(q *web.Call) string { return cmp.Or(q.Form("holder"), q.URL.Query().Get("holder")) }
 
 // whose returns the person whose stored mail a request names, if the visitor is her admin. An alias or a further address
 // stands for the mail that is filed under it, and never for that of the mailbox to which it leads.
-func (c *Pages) whose(q *web.Call) (p vaultaccess.Person, err error) {
+func (c *Pages) whose(q *web.Call, holder string) (p vaultaccess.Person, err error) {
 	address, err := mailaddr.Normal(q.PathValue("mailbox"))
 	if mailbox := c.setup.RecordOwner(address); !slices.Contains(c.Site.Addresses(mailbox), address) {
 		address = mailbox // a + form
 	}
 	_, ours := c.setup.TenantOf(address)
-	holder := cmp.Or(q.Form("holder"), q.URL.Query().Get("holder"))
 	switch {
 	case err != nil || !web.IsMailbox(address) || c.rights.Over(q.Who, address) == web.Nobody && (!q.Who.All || holder != FormerHolder):
 		return p, web.ErrNotFound
@@ -72,30 +46,41 @@ func (c *Pages) whose(q *web.Call) (p vaultaccess.Person, err error) {
 	return p, nil
 }
 
+// findErased is whose for an erasure. An address outside the present domains can only have former holders.
+func (c *Pages) findErased(q *web.Call) (vaultaccess.Person, error) {
+	p, err := c.whose(q, readHolder(q))
+	if err == web.ErrNotFound && readHolder(q) == "" {
+		return c.whose(q, FormerHolder)
+	}
+	return p, err
+}
+
 var errWhichHolder = web.Conflict("holder", "Another person has had this address before. Say whose mail you mean: holder is present or former.")
 
 // askErasure shows what erasing does. Only admins and operators may erase.
 func (c *Pages) askErasure(q *web.Call) (any, error) {
-	p, err := c.whose(q)
-	if err != nil {
+	p, err := c.findErased(q)
+	if err == web.ErrNotFound {
+		return c.explainNoMailbox(q.Who)
+	} else if err != nil {
 		return nil, err
 	}
 	return c.erasureOf(q, p), nil
 }
 
 func (c *Pages) erasureOf(q *web.Call, p vaultaccess.Person) *Erasure {
-	page := &Erasure{Mailbox: p.Address, Remains: sayRemains, Former: !p.Present, Lent: p.Addresses == nil}
+	_, ours := c.setup.TenantOf(p.Address)
+	page := &Erasure{Mailbox: p.Address, Remains: c.describeRemains(q.Who), Former: !p.Present && ours, Lent: p.Addresses == nil, Outside: !ours}
 	page.Shared = p.Present && p.Former && p.Addresses != nil && c.site.TenureOf(p.Address).FindStart().Number > 0
-	if c.setup.HasVault() && c.MailFor(q.Who).lacksKey() {
-		page.Remains = sayKeyMissing + page.Remains
-	}
 	return page
 }
 
 // erase removes all held mail and all copies of a person, her reports, and her subjects in the history. On the page her address has to be typed again.
 func (c *Pages) erase(q *web.Call) (any, error) {
-	p, err := c.whose(q)
-	if err != nil {
+	p, err := c.findErased(q)
+	if err == web.ErrNotFound {
+		return c.explainNoMailbox(q.Who)
+	} else if err != nil {
 		return nil, err
 	}
 	page := c.erasureOf(q, p)
@@ -114,19 +99,57 @@ func (c *Pages) erase(q *web.Call) (any, error) {
 		return nil, errManyErasures
 	}
 	defer done()
-	if page.Erased, err = c.MailFor(q.Who).erase(q, p); err != nil {
+	if err := c.erasePerson(q, p, page); err != nil {
 		return nil, err
 	}
-	if page.Silent = c.eraseSubjects(q, p); page.Silent != nil {
-		page.Remains = strings.Join(page.Silent, ", ") + " did not answer, and may still have subjects of this mail. Erase once more later. " + page.Remains
+	page.Removed = page.describeRemoved()
+	switch {
+	case page.HasErased(), !page.Outside, readHolder(q) != "": // scripts may repeat the erasure of a mailbox
+		return page, nil
+	case page.Silent != nil:
+		return page, page.asFailure(http.StatusServiceUnavailable)
 	}
-	present, former := c.reports.ListOwnReports(q.Who, p.Address)
-	if p.Present && c.reports.UndoReports(q, present...) != nil || p.Former && c.reports.UndoReports(q, former...) != nil {
+	return page, page.asFailure(http.StatusNotFound)
+}
+
+// erasePerson erases in the vault, the history and the reports, and adds the results to page.
+func (c *Pages) erasePerson(q *web.Call, p vaultaccess.Person, page *Erasure) (err error) {
+	mail := c.MailFor(q.Who)
+	if page.Erased, err = mail.erase(q, p); err != nil {
+		return err
+	}
+	// The history can take minutes, so the record comes first. But an outside sender's address must not get into Changes.
+	isMailbox := !page.Outside || page.HasErased()
+	if isMailbox {
+		mail.recordErasure(q, p)
+	}
+	if page.History, page.Silent = c.eraseSubjects(q, p); page.Silent != nil {
+		page.Remains = "Subjects or file names may remain in these pods and stores, which did not answer or run an earlier version: " +
+			strings.Join(page.Silent, ", ") + ". Erase once more later.\n" + page.Remains
+	}
+	if page.Reports, err = c.eraseReports(q, p); err != nil {
 		page.Silent = append(page.Silent, "The reports")
-		page.Remains = "The reports of this mailbox could not be removed. Erase once more later. " + page.Remains
+		page.Remains = "The reports of this mailbox could not be removed. Erase once more later.\n" + page.Remains
 	}
-	page.Done = true
-	return page, nil
+	if !isMailbox && page.HasErased() {
+		mail.recordErasure(q, p)
+	}
+	return nil
+}
+
+// eraseReports undoes a person's reports, and counts them.
+func (c *Pages) eraseReports(q *web.Call, p vaultaccess.Person) (int, error) {
+	hers, former := c.reports.ListOwnReports(q.Who, p.Address)
+	if !p.Present {
+		hers = nil
+	}
+	if p.Former {
+		hers = slices.Concat(hers, former)
+	}
+	if err := c.reports.UndoReports(q, hers...); err != nil {
+		return 0, err
+	}
+	return len(hers), nil
 }
 
 // MaxErasures is how many erasures a pod runs at once: 2, and one for a tenant. They have places of their own, as one can
@@ -143,7 +166,7 @@ func (c *Pages) passOn(q *web.Call) (any, error) {
 	if err := c.needVault(); err != nil {
 		return nil, err
 	}
-	p, err := c.whose(q)
+	p, err := c.whose(q, readHolder(q))
 	if err == nil {
 		err = q.Input(&in)
 	}
@@ -196,13 +219,30 @@ func (c *Pages) dropEntry(q *web.Call) (any, error) {
 	return struct{}{}, c.MailFor(q.Who).drop(q, q.PathValue("id"))
 }
 
+// A history is the part of a tracking.Log that erasing needs.
+type history interface {
+	Erase(ctx context.Context, tenures map[string]*tracking.Tenure, outside bool) (changed bool, silent []string)
+	Retention() (keep time.Duration, hashed bool)
+}
+
+var _ history = (*tracking.Log)(nil)
+
+// A plainHistory stands in for a web.Mail that is no tracking.Log, and cannot say what it has erased.
+type plainHistory struct{ web.SubjectEraser }
+
+func (h plainHistory) Erase(ctx context.Context, tenures map[string]*tracking.Tenure, outside bool) (bool, []string) {
+	return false, h.EraseTenures(ctx, tenures, outside)
+}
+
+func (plainHistory) Retention() (time.Duration, bool) { return 0, false }
+
 // A period is a time in which an address was somebody's, in microseconds. The history knows people only by these.
 type period struct{ since, until int64 }
 
 const noEnd = math.MaxInt64
 
 // eraseSubjects erases a person's subjects in the history, and returns the pods and stores that may still have some.
-func (c *Pages) eraseSubjects(q *web.Call, p vaultaccess.Person) (silent []string) {
+func (c *Pages) eraseSubjects(q *web.Call, p vaultaccess.Person) (changed bool, silent []string) {
 	ctx, periods, tenures := context.WithoutCancel(q.Context()), map[string][]period{}, map[string]*tracking.Tenure{}
 	if p.Present {
 		periods = c.findPeriods(p)
@@ -214,17 +254,18 @@ func (c *Pages) eraseSubjects(q *web.Call, p vaultaccess.Person) (silent []strin
 		tenures[address] = c.limitHistory(address, all)
 	}
 	if len(tenures) > 0 {
-		silent = c.subjects.EraseTenures(ctx, tenures, false)
+		changed, silent = c.history.Erase(ctx, tenures, false)
 	}
 	if p.Strays { // all that is not the present tenant's
 		present := c.limitHistory(p.Address, []period{{0, noEnd}})
 		if _, ours := c.setup.TenantOf(p.Address); !ours {
 			present.Tenant = tenure.Join("", nil)
 		}
-		silent = append(silent, c.subjects.EraseTenures(ctx, map[string]*tracking.Tenure{p.Address: present}, true)...)
+		alsoChanged, alsoSilent := c.history.Erase(ctx, map[string]*tracking.Tenure{p.Address: present}, true)
+		changed, silent = changed || alsoChanged, append(silent, alsoSilent...)
 	}
 	slices.Sort(silent)
-	return slices.Compact(silent)
+	return changed, slices.Compact(silent)
 }
 
 // findPeriods returns when the present recipient has had each of her addresses. Nil means as long as her history shows.

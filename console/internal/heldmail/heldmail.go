@@ -296,11 +296,12 @@ func (m Mail) erase(q *web.Call, whose vaultaccess.Person) (erased vault.Erased,
 	if m.c.setup.HasVault() {
 		erased, err = m.access().Erase(context.WithoutCancel(q.Context()), whose)
 	}
-	if err == nil {
-		owner, name := m.describe(whose)
-		m.recordDeed(q, owner, settings.Erase, name)
-	}
 	return erased, vaultError(err)
+}
+
+func (m Mail) recordErasure(q *web.Call, whose vaultaccess.Person) {
+	owner, name := m.describe(whose)
+	m.recordDeed(q, owner, settings.Erase, name)
 }
 
 // pass gives a person's stored mail to a mailbox, once both are told. The caller has checked that the visitor is an admin of both.

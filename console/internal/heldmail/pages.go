@@ -20,7 +20,7 @@ type Pages struct {
 	Site     web.Site
 	site     backend.Site[web.Tenant, web.DNSRecord]
 	Book     web.Records
-	subjects web.SubjectEraser
+	history  history
 	desk     func() *quarantine.Desk
 	reports  *reports.Pages
 
@@ -29,9 +29,13 @@ type Pages struct {
 
 // New returns the pages.
 func New(from *web.Core, reportPages *reports.Pages) *Pages {
+	mail, ok := from.Subjects.(history)
+	if !ok {
+		mail = plainHistory{from.Subjects}
+	}
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, turns: from.Turns, log: from.Log,
-		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, subjects: from.Subjects, reports: reportPages,
+		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, history: mail, reports: reportPages,
 		desk:     func() *quarantine.Desk { return from.Config.Desk },
 		Erasures: make(chan struct{}, MaxErasures),
 	}

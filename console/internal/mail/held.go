@@ -230,9 +230,30 @@ func (c *Pages) treatHeld(q *web.Call) (any, error) {
 	return &HeldMessage{Held: held, Shelf: heldmail.HeldShelf, Decided: heldmail.Decided{Answer: &answer, Act: act, WasStored: held.IsStored(), HasStopped: held.Stopped}}, nil
 }
 
+func (c *Pages) deleteCopy(q *web.Call) (any, error) {
+	in := struct {
+		Rcpt string `json:"rcpt"`
+	}{q.Form("rcpt")}
+	if err := q.Input(&in); err != nil {
+		return nil, err
+	}
+	rcpt, err := c.held.ForWhom(q, in.Rcpt)
+	if err != nil {
+		return nil, err
+	}
+	held, answer, err := c.held.DeleteCopy(q, rcpt, q.PathValue("id"))
+	switch {
+	case err != nil:
+		return nil, err
+	case q.JSON:
+		return answer, nil
+	}
+	return &HeldMessage{Held: held, Shelf: heldmail.CopyShelf, Decided: heldmail.Decided{Answer: &answer, Act: settings.Delete}}, nil
+}
+
 // Path returns the path to which the page sends a decision.
 func (m *HeldMessage) Path(act string) string {
-	path := "/quarantine/" + url.PathEscape(m.ID) + "/" + act
+	path := m.Shelf.Path + "/" + url.PathEscape(m.ID) + "/" + act
 	if act == settings.Release && m.Phishing {
 		path += "?warned=" + url.QueryEscape(m.ID)
 	}

@@ -60,6 +60,7 @@ func (c *Pages) Subject() web.Subject {
 			{Method: "POST", Path: "/quarantine/{id}/{act}", Serve: c.treatHeld, Least: web.User, Page: "held", API: true},
 			{Method: "GET", Path: "/copies", Serve: c.listHeld, Least: web.User, Page: "quarantine", API: true},
 			{Method: "GET", Path: "/copies/{id}", Serve: c.showHeld, Least: web.User, Page: "held", API: true},
+			{Method: "POST", Path: "/copies/{id}/delete", Serve: c.deleteCopy, Least: web.Admin, Page: "held", API: true},
 			{Method: "GET", Path: "/waiting", Serve: c.listHeld, Least: web.User, Page: "quarantine", API: true},
 			{Method: "GET", Path: "/waiting/{id}", Serve: c.showHeld, Least: web.User, Page: "held", API: true},
 			{Method: "POST", Path: forwardingPath, Serve: c.allowForwarding, Least: web.Operator, Page: "story", API: true},

@@ -102,7 +102,7 @@ func (v *view) Owns(mailbox string) bool { return v.pages.rights.Owns(v.Call.Who
 
 // Administers reports whether the reader is an admin of a mailbox, or an operator.
 func (v *view) Administers(mailbox string) bool {
-	return v.pages.rights.Over(v.Call.Who, mailbox) >= web.Admin
+	return v.pages.held.MailFor(v.Call.Who).Administers(mailbox)
 }
 
 // MayDownload reports whether the reader may download a message.
