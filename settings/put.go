@@ -235,7 +235,8 @@ func encode(changes []checked, who string, v version) (out batch) {
 	for i, c := range changes {
 		c.Until = c.Until.Truncate(time.Microsecond)
 		p = append(p, pack(c.Change, c.kind.number, who, version{v.time + int64(i), v.origin})...)
-		if i+1 == len(changes) || changes[i+1].Owner != c.Owner {
+		// Deeds come last, perhaps right after a higher kind of the same owner, and p has to be sorted.
+		if i+1 == len(changes) || changes[i+1].Owner != c.Owner || changes[i+1].kind.number < c.kind.number {
 			out = out.add(c.Owner, p)
 			p = nil
 		}
