@@ -94,7 +94,7 @@ func (c *Pages) beginPlan(p *web.Person, owner string, names []string, with []se
 	case !ok:
 		return nil, web.ErrNotProvided
 	}
-	plan := &provision.Plan{Store: store, Owner: owner}
+	plan := &provision.Plan{Store: store, Owner: owner, Who: p.Name}
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		t, exists := c.setup.Resolver.Tenant(name)
 		plan.IsNew, plan.Had, plan.Gets = !exists, t.Domains, slices.Clone(t.Domains)

@@ -43,6 +43,7 @@ func wrong(field, format string, args ...any) error {
 type Plan struct {
 	Store
 	Owner string
+	Who   string // the author of the request
 	// IsNew is set if the request makes the tenant. Records that an earlier one of its name has left do not count.
 	IsNew bool
 	// Had and Gets are the tenant's domains before and after the request.

@@ -18,12 +18,17 @@ type Token struct {
 	// Token is only in requests. Without it the token stays, or one is made if there is none or Renew is set.
 	Token string `json:"token,omitempty"`
 	Renew bool   `json:"renew,omitempty"`
+	// MadeBy has made or chosen the secret. Versions up to 0.8.0 did not note that, so their tokens have ChangedBy, who
+	// may only have changed the role. Both are ignored in requests.
+	MadeBy    string `json:"made_by,omitempty"`
+	ChangedBy string `json:"changed_by,omitempty"`
 }
 
 type savedToken struct {
 	Version int      `json:"version"`
 	Role    string   `json:"role"`
 	Terms   []string `json:"terms"` // one: see termOf
+	MadeBy  string   `json:"made_by,omitempty"`
 }
 
 // termOf returns the hash by which a token is saved and found. It has no salt, as it is looked up.
@@ -35,7 +40,12 @@ func termOf(token string) string {
 // Tokens returns a tenant's tokens, without their secrets.
 func (s Store) Tokens(tenant string) (all []Token) {
 	for _, t := range read[savedToken](s.Book, policy.TenantOwner+tenant, settings.Token) {
-		all = append(all, Token{Name: t.name, Role: t.value.Role})
+		one := Token{Name: t.name, Role: t.value.Role, MadeBy: t.value.MadeBy}
+		if one.MadeBy == "" {
+			last, _ := s.Book.Get(policy.TenantOwner+tenant, settings.Token, t.name)
+			one.ChangedBy = last.Who
+		}
+		all = append(all, one)
 	}
 	return all
 }
@@ -79,6 +89,7 @@ func (p *Plan) setToken(field string, t Token) error {
 	if value.Role != "helpdesk" && value.Role != "admin" {
 		return wrong(field+".role", "want helpdesk or admin; only the configuration file has tokens of operators")
 	}
+	before := value.Terms
 	switch {
 	case t.Token != "":
 		if err := checkSecret(field+".token", t.Token); err != nil {
@@ -92,6 +103,9 @@ func (p *Plan) setToken(field string, t Token) error {
 		}
 	case !exists || t.Renew:
 		value.Terms = []string{termOf(makeSecret(&p.Made.Tokens, t.Name))}
+	}
+	if !slices.Equal(value.Terms, before) {
+		value.MadeBy = p.Who
 	}
 	p.add(p.Owner, settings.Token, t.Name, value)
 	return nil
