@@ -33,6 +33,7 @@ func TestPagesAnswer(t *testing.T) {
 		{"settings", "/settings/tenant:school", `name="reject" inputmode="decimal" value="14"`, [4]int{303, 404, 200, 200}},
 		{"settings", "/settings/ann@school.test", "Relaxed", [4]int{303, 200, 200, 200}},
 		{"factor", web.FactorPath, "Your staff", [4]int{303, 404, 200, 200}},
+		{"signout", "/sign-outs", "Sign out everywhere", [4]int{303, 200, 200, 200}},
 		{"rules", "/rules/tenant:school", "Protected names", [4]int{303, 404, 200, 200}},
 		{"questions", "/mailboxes/tenant:school/questions", "No question", [4]int{303, 404, 200, 200}},
 		{"mailboxes", "/mailboxes/tenant:school", "No mailbox is listed", [4]int{303, 404, 200, 200}},

@@ -69,6 +69,7 @@ func questions(w *world) []question {
 		{"GET", "/suspensions", "", "", [4]int{404, 404, 200, 200}},
 		{"DELETE", "/suspensions/{address}", "ann@school.test", "dr@clinic.test", [4]int{404, 404, 200, 200}},
 		{"POST", "/sign-in-links", ` {"for":"ann@school.test"}`, ` {"for":"dr@clinic.test"}`, [4]int{404, 404, 404, 200}},
+		{"POST", "/sign-outs", ` {"for":"tom@school.test"}`, ` {"for":"dr@clinic.test"}`, [4]int{404, 403, 200, 200}},
 		{"GET", "/problems", "", "", [4]int{404, 200, 200, 200}},
 		{"GET", "/status", "", "", [4]int{404, 404, 404, 200}},
 		{"GET", "/checklist", "", "", [4]int{404, 404, 404, 200}},

@@ -152,7 +152,7 @@ func (d *Desk) letter(g *digest) *letter {
 		l.More = l.Count("{n} more are held.", laid.more)
 	}
 	// The links also lead to the messages without a row, which no later digest lists.
-	t, mayList := token{due: g.due, reach: max(g.due.Sub(g.held[len(g.held)-1].Time), 0), mailbox: g.mailbox}, d.site.MayList(g.mailbox)
+	t, mayList := d.makeToken(g), d.site.MayList(g.mailbox)
 	if laid.sure > 0 {
 		l.Sure, l.SureLink = l.Count("{n} more are almost certainly spam.", laid.sure), l.URL+d.pathToSure(t, 0)
 	}
@@ -160,7 +160,7 @@ func (d *Desk) letter(g *digest) *letter {
 	spam.Heading, phishing.Heading = l.Text("Probably spam"), l.Text("This may be phishing")
 	for _, h := range laid.rows {
 		t.key = h.key()
-		sealed := d.Keys.SealText(linkPurpose, t.append(nil))
+		sealed := d.sealToken(t)
 		switch r := l.makeRow(h, sealed, &g.plan); {
 		case !h.short:
 			r.Actions, r.ListNotes = d.listActions(l, h.Held, sealed, mayList)

@@ -7,11 +7,15 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/backend"
 )
 
 // linkPurpose is the purpose for sealing links (package seal).
 const linkPurpose = "held mail"
+
+// stampedPurpose is that of a token with 8 bytes in front, its signOut. It ends with the version of the format.
+const stampedPurpose = "held mail 2"
 
 // anyReach is the reach of a token whose field is full: 100 years.
 const anyReach = 100 * 365 * 24 * time.Hour
@@ -32,6 +36,8 @@ type token struct {
 	reach   time.Duration
 	key     uint64
 	mailbox string
+	// signOut is set only if the digest was due before that and written after it, as 0.8.0 cannot open such a token.
+	signOut *tenure.SignOut
 }
 
 const tokenHead = 4 + 2 + 8
@@ -42,7 +48,48 @@ const sureKeys = 1 << 20
 // pathToSure returns the path of the link to the sure spam of a token's digest, from a place on.
 func (d *Desk) pathToSure(t token, place int) string {
 	t.key = uint64(place)
-	return backend.Deliver.Path(d.Keys.SealText(linkPurpose, t.append(nil)))
+	return backend.Deliver.Path(d.sealToken(t))
+}
+
+// makeToken returns the token of a digest, without a key.
+func (d *Desk) makeToken(g *digest) token {
+	t := token{due: g.due, reach: max(g.due.Sub(g.held[len(g.held)-1].Time), 0), mailbox: g.mailbox}
+	if last := d.findSignOut(g.mailbox); last.Ends(nil, g.due.Truncate(time.Minute)) {
+		t.signOut = &last
+	}
+	return t
+}
+
+// findSignOut returns the latest sign-out of a mailbox and of those who get its digests, who all have the same links.
+func (d *Desk) findSignOut(mailbox string) tenure.SignOut {
+	if d.signOuts == nil {
+		return 0
+	}
+	last := d.signOuts.LastSignOut(mailbox)
+	for _, reader := range listReaders(mailbox, d.Site.Plan(mailbox)) {
+		last = max(last, d.signOuts.LastSignOut(d.Site.Mailbox(reader)))
+	}
+	return last
+}
+
+func (d *Desk) sealToken(t token) string {
+	if t.signOut == nil {
+		return d.Keys.SealText(linkPurpose, t.append(nil))
+	}
+	return d.Keys.SealText(stampedPurpose, t.append(binary.BigEndian.AppendUint64(nil, uint64(*t.signOut))))
+}
+
+func (d *Desk) openToken(text string) (t token, ok bool) {
+	if plain, ok := d.Keys.OpenText(linkPurpose, text); ok {
+		return readToken(plain)
+	}
+	plain, ok := d.Keys.OpenText(stampedPurpose, text)
+	if !ok || len(plain) < 8 {
+		return t, false
+	}
+	t, ok = readToken(plain[8:])
+	t.signOut = new(tenure.SignOut(binary.BigEndian.Uint64(plain)))
+	return t, ok
 }
 
 func (t *token) append(b []byte) []byte {
@@ -113,14 +160,11 @@ func (t *token) lists(h *Held) bool {
 	return h.key() == t.key || !h.Time.After(t.due) && !h.Time.Before(t.due.Add(-t.reach))
 }
 
-// Open returns the messages for the link /q/TOKEN. ok is false if TOKEN is invalid or too old.
+// Open returns the messages for the link /q/TOKEN. ok is false if TOKEN is invalid or too old, or if its reader was
+// signed out since.
 func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err error) {
-	plain, ok := d.Keys.OpenText(linkPurpose, text)
-	if !ok {
-		return l, false, nil
-	}
-	t, ok := readToken(plain)
-	if !ok || d.Now().After(t.due.Add(d.longestHold())) {
+	t, ok := d.openToken(text)
+	if !ok || d.Now().After(t.due.Add(min(d.longestHold(), tenure.SignOutLife))) || d.findSignOut(t.mailbox).Ends(t.signOut, t.due) {
 		return l, false, nil
 	}
 	l.Mailbox, l.OfSure = t.mailbox, t.key < sureKeys

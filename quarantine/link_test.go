@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/store/seal"
@@ -112,4 +113,24 @@ func FuzzToken(f *testing.F) {
 			t.Errorf("%x became %x", b, l.append(nil))
 		}
 	})
+}
+
+type signOuts map[string]tenure.SignOut
+
+func (s signOuts) LastSignOut(address string) tenure.SignOut { return s[address] }
+
+func TestLinkEndsWithItsReader(t *testing.T) {
+	w := newWorld(t, clockAt(at("15 09:00")))
+	w.plan = func(string) Plan { return Plan{At: []string{"08:00"}, To: tom} }
+	w.hold(at("14 09:00"), ann, "photos")
+	token, d := sendDigest(t, w)[0], w.desk("pod-1")
+	for _, c := range []struct {
+		who, when string
+		works     bool
+	}{{ann, "15 07:59", true}, {ann, "15 08:00", false}, {tom, "15 08:30", false}, {"other@school.test", "15 08:30", true}} {
+		d.signOuts = signOuts{c.who: tenure.SignOut(at(c.when).UnixMicro())}
+		if _, ok, _ := d.Open(t.Context(), token); ok != c.works {
+			t.Errorf("%s is signed out at %s: the link works: %t", c.who, c.when, ok)
+		}
+	}
 }

@@ -24,6 +24,7 @@ var (
 type needs struct {
 	advising advisingSite           // may be nil
 	reports  backend.ReportedCopies // may be nil
+	signOuts backend.SignOuts       // may be nil
 	site     backend.DeskSite
 	records  fullRecords
 	pods     fullPods
@@ -51,6 +52,7 @@ type advisingSite interface{ Adviser() remedy.Adviser }
 func needsOf(c Config) (n needs) {
 	n.advising, _ = c.Site.(advisingSite)
 	n.reports, _ = c.Site.(backend.ReportedCopies)
+	n.signOuts, _ = c.Site.(backend.SignOuts)
 	var full bool
 	if n.site, full = c.Site.(backend.DeskSite); !full {
 		n.site = plainSite{c.Site}

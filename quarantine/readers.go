@@ -7,16 +7,20 @@ import (
 	"sluice/policy"
 )
 
+// listReaders returns the addresses that get the digests of a mailbox.
+func listReaders(mailbox string, p Plan) []string {
+	if p.To != "" || len(p.Members) == 0 {
+		return []string{cmp.Or(p.To, mailbox)}
+	}
+	return p.Members
+}
+
 // deliverToReaders sends a digest to its reader, or to each member of its group. sent is true if a server
 // has taken it, or refused it for good. It is deferred only if nobody has got it: the others would get it
 // again.
 func (r *round) deliverToReaders(ctx context.Context, g *digest) (sent, deferred bool) {
-	readers := g.plan.Members
-	if g.plan.To != "" || len(readers) == 0 {
-		readers = []string{cmp.Or(g.plan.To, g.mailbox)}
-	}
 	letter, taken := r.letter(g), false
-	for _, reader := range readers {
+	for _, reader := range listReaders(g.mailbox, g.plan) {
 		to, err := policy.ParseMailbox(reader)
 		if err != nil { // the address was checked when it was set
 			continue

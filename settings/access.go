@@ -44,7 +44,8 @@ func checkAccess(_, name, value string) (string, string, error) {
 
 // isAccess reports whether records of a kind are records of access.
 func isAccess(number byte) bool {
-	return number >= readNumber && number <= resumeNumber || number == mailboxesNumber || number == learnNumber || number == passNumber
+	return number >= readNumber && number <= resumeNumber || number == mailboxesNumber || number == learnNumber || number == passNumber ||
+		number == signedOutNumber
 }
 
 // ownerOf returns the owner under which records of a kind are stored. What is done to stored mail is told to the
@@ -77,6 +78,14 @@ func (b *Book) boundAccesses(changes []Change, who string) []Change {
 		}
 	}
 	return changes
+}
+
+// accessed returns the name that a record of access had before boundAccesses.
+func (c checked) accessed() string {
+	if strings.HasPrefix(c.Name, moreBy) {
+		return c.Value
+	}
+	return c.Name
 }
 
 // accesses returns the number of records of access.

@@ -112,7 +112,7 @@ func (x *belowIndex) of(above string) []string {
 	return slices.Sorted(maps.Keys(x.owners[above]))
 }
 
-// clearBelow returns the further changes that follow if changes add or remove tenants, domains and aliases,
+// clearBelow returns the further changes that follow if changes add or remove tenants, domains and aliases, or sign somebody out,
 // and those of the changes that are left. What is added begins empty, as a removal
 // misses records that another pod saves at the same moment.
 // Only an operator's change removes second factors: they may guard roles elsewhere.
@@ -132,6 +132,15 @@ func (b *Book) clearBelow(changes []checked, byOperator bool) (cleared, left []c
 			s.clearDomain(c.Owner)
 		case c.kind.number == aliasNumber:
 			s.followAlias(c.Name, c.Value)
+		case c.kind.number == routedNumber && c.Value == "" && !b.FileNames(c.Name):
+			s.endSessions(c.Name)
+		case c.kind.number == signedOutNumber:
+			s.signOut(c.accessed())
+		}
+	}
+	for _, domain := range s.removed {
+		if !b.FileNames(domain) {
+			s.endSessions(domain)
 		}
 	}
 	if s.passDomains(changes); len(s.changes) == 0 {
@@ -275,9 +284,9 @@ func (s *clearing) clearOwner(owner string) {
 }
 
 // isSetting reports whether r is in force and goes with its owner, also if only newer versions know its kind. Records
-// of access end by themselves, a choice goes with its servers, and a deed stays.
+// of access end by themselves, a choice goes with its servers, and a deed and the end of sessions stay.
 func (r record) isSetting(now int64) bool {
-	return r.holds(now) && !isAccess(r.kind) && r.kind != choiceNumber && r.kind != deedNumber
+	return r.holds(now) && !isAccess(r.kind) && r.kind != choiceNumber && r.kind != deedNumber && r.kind != sessionsEndNumber
 }
 
 func (s *clearing) replace(owner string, r record, value string) {

@@ -341,6 +341,7 @@ func (p people) TenureOf(tenant, owner string) (t tenure.Tenure) {
 	}
 	if d := p.deeds.of(owner); d != nil && strings.Contains(owner, "@") {
 		t.Number, t.Since, t.Lent, t.To = d.now().Number, d.now().Since, d.Lent, d.To
+		t.IsRemoved = d.Left
 		t.Kept, t.Renames, t.Formerly, t.IsOldName = d.Kept, d.Renames, d.Formerly, d.Renamed != nil && d.Renamed.To != ""
 	}
 	if number > 0 || t.Number > 0 || disputed {

@@ -343,6 +343,7 @@ func (f *following) followDomain(domain string, named bool) {
 	case tenant == "" && !written && !f.file.has(probeOf(domain)): // "*" alone gives it to nobody
 		if own != nil && !own.Left {
 			f.setDeed(domain, own.leave())
+			f.endSessions(domain)
 			f.passages = append(f.passages, tenure.Passage{Event: tenure.Dropped, Domain: domain, From: f.nameOf(own.now().Holder)})
 		}
 		return
@@ -376,6 +377,7 @@ func (f *following) followDomain(domain string, named bool) {
 			f.passages = append(f.passages, tenure.Passage{Event: tenure.Moved, Domain: domain, From: from, To: tenant})
 		}
 		f.move(domain, d, holder)
+		f.endSessions(domain)
 		d = d.passTo(holder)
 	}
 	d.Left = false

@@ -100,6 +100,9 @@ func (p *passing) followEffects() {
 		firstLeft[further] = &deed{Eras: []era{{Holder: p.holder}}, Left: true, Further: further}
 	}
 	for address, e := range p.effects {
+		if p.losesMailbox(e) {
+			p.signOut(address)
+		}
 		if !e.After.Listed && p.deeds[address] == nil && p.book.deeds.of(address) == nil && p.findNewName(address).To == "" {
 			p.setDeed(address, firstLeft[e.Before.Of != ""])
 		} else {

@@ -182,3 +182,16 @@ func TestALoanOfAnyLengthEndsWithAQuestion(t *testing.T) {
 		}
 	}
 }
+
+func TestSignOutIsForgottenInTheEnd(t *testing.T) {
+	const ann = "ann@school.test"
+	now := time.Now()
+	b := Open(Config{Now: func() time.Time { return now }})
+	saveAll(t, b, Change{Owner: ann, Kind: tenure.SignedOut, Name: ann, Value: yes})
+	if b.memory.forget(horizon(now.Add(tenure.SignOutLife))); b.findSessionsEnd(ann) == 0 {
+		t.Error("it is forgotten while links may be valid")
+	}
+	if b.memory.forget(horizon(now.Add(tenure.SignOutLife + auditTime + 2*day))); !b.memory.empty() {
+		t.Error("the address stays")
+	}
+}

@@ -143,6 +143,7 @@ var kinds = []kind{
 	{87, llmKind, tenants, checkLLM, 0, true},
 	{96, rejectionKind, tenants, checkAccess, day, false},
 	{97, appealKind, domains, checkAccess, 0, false},
+	{signedOutNumber, tenure.SignedOut, mailboxes | tenants, checkAccess, day, false},
 }
 
 // Numbers that code refers to.

@@ -215,13 +215,25 @@ func (c *forgetCommand) Run(a *app) error {
 }
 
 type consoleCommand struct {
-	As  string `help:"The role to sign in with: user, helpdesk, admin or operator. Default: operator." default:"operator" enum:"user,helpdesk,admin,operator" placeholder:"ROLE"`
-	For string `help:"Whose mail the link gives access to: an address for the role user, or a tenant for helpdesk and admin." placeholder:"NAME"`
+	As      string  `help:"The role to sign in with: user, helpdesk, admin or operator. Default: operator." default:"operator" enum:"user,helpdesk,admin,operator" placeholder:"ROLE"`
+	For     string  `help:"Whose mail the link gives access to: an address for the role user, or a tenant for helpdesk and admin." placeholder:"NAME"`
+	SignOut *string `help:"Print no link, but end all sessions and links of the person with this address." placeholder:"ADDRESS"`
 	adminFlags
 }
 
 func (c *consoleCommand) Run(a *app) error {
-	return c.print(a, http.MethodPost, "/-/console", url.Values{"as": {c.As}, "for": {c.For}})
+	c.wait = daemon.WebWriteWait // a store may hang
+	if c.SignOut == nil {
+		return c.print(a, http.MethodPost, "/-/console", url.Values{"as": {c.As}, "for": {c.For}})
+	}
+	if c.For != "" || c.As != "operator" {
+		return errors.New("--sign-out prints no link, so it goes with neither --as nor --for")
+	}
+	var done struct{ For string }
+	if _, err := c.api(a, http.MethodPost, "/sign-outs", nil, map[string]string{"for": *c.SignOut}, &done); err != nil {
+		return err
+	}
+	return a.print("Ended all sessions and links of " + done.For + ".\n")
 }
 
 type exportCommand struct {

@@ -95,7 +95,7 @@ func (c *Pages) askRelease(q *web.Call) (any, error) {
 	// Whoever can only ask for the message must read that first.
 	asks := (page.Chosen == backend.Deliver || page.Chosen == backend.AllowAndDeliver) && c.Asks(holderOf(page.Link), page.Held)
 	page.Press = mayPress && q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && !q.URL.Query().Has("language") &&
-		page.IsPossible() && !asks && slices.Contains(c.sessions.KnownDevice(q.Request), page.Mailbox)
+		page.IsPossible() && !asks && c.sessions.KnowsDevice(q.Request, page.Mailbox)
 	return page, nil
 }
 

@@ -214,6 +214,7 @@ var kindWords = map[string]struct {
 	settings.Erase:        {"All stored mail of %s erased", "", false},
 	tenure.PassedOn:       {"Stored mail passed on: %s", "", false},
 	settings.SignIn:       {"A sign-in link made for %s", "", false},
+	tenure.SignedOut:      {"Sessions and links of %s ended", "", false},
 	settings.Resume:       {"The suspension of %s ended", "", false},
 	lesson.Change:         {"Learning from stored mail: %s", "", false},
 	settings.Mailboxes:    {"Mailboxes: %s", "", false},

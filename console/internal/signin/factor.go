@@ -252,10 +252,10 @@ func (c *Pages) findFactorState(q *web.Call) *factorState {
 	return s
 }
 
-// bindFactor returns a text that changes with the holder of p's mailbox, his roles and his second factor. A link or a
-// form that has it works once, and not for more rights than its maker has seen.
+// bindFactor returns a text that changes with the holder of p's mailbox, his roles, his second factor and each sign-out.
+// A link or a form that has it works once, and not for more rights than its maker has seen.
 func (c *Pages) bindFactor(p *web.Person) string {
 	_, changed := c.site.Factors().Find(p.Mailbox)
-	sum := c.sessions.Keys().Hash(enrolLinkPurpose, fmt.Sprintln(p.Mailbox, c.setup.MarkOf(p.Mailbox, ""), changed, p.All, p.Everywhere, p.Tenants))
+	sum := c.sessions.Keys().Hash(enrolLinkPurpose, fmt.Sprintln(c.sessions.StampMailbox(p.Mailbox), c.setup.MarkOf(p.Mailbox, ""), changed, p.All, p.Everywhere, p.Tenants))
 	return fmt.Sprintf("%x", sum[:16])
 }

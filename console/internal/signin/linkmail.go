@@ -36,7 +36,7 @@ func (c *Pages) LinkMail(address, wanted string, l *language.Language) ([]byte, 
 	}{
 		b.Palette(), logo.Image(), l.Code, cmp.Or(b.Name, c.setup.NameOrganisation(c.setup.Tenant(tenant), address)), l.Text("Your sign-in link"),
 		l.Text("Open this link to see your held messages, and what happened to your mail:"),
-		c.sessions.URL() + "/login/" + c.sessions.Seal(web.SignInPurpose, web.Pass{Mailbox: address, Way: web.ByMail, Wanted: wanted}, web.SignInLife), l.Text("Sign in"),
+		c.sessions.MakeLink(web.Pass{Mailbox: address, Way: web.ByMail, Wanted: wanted}), l.Text("Sign in"),
 		l.Text("It works for 15 minutes. If you did not ask for it, do nothing."),
 	}
 	var h mail.Header

@@ -122,8 +122,17 @@ func (c *Pages) finishSignOn(q *web.Call) (any, error) {
 	if err != nil {
 		return c.refuseAnswer(q, &s, account.Address, err)
 	}
-	c.sessions.SetSealed(q, "session", web.VouchedPurpose, web.VouchedSession{Vouching: c.sessions.VouchedBy(s.Tenant, source, web.SessionLife), Mailbox: mailbox, Mark: c.setup.MarkOf(mailbox, "")}, web.SessionLife)
-	c.log.SignIn(q, c.rights.VouchedPerson(s.Tenant, mailbox), web.ByIssuer)
+	// A leaver's account may live on at the issuer, so she is asked what a link by mail asks. Staff for all tenants are
+	// not, or whoever keeps a list could lock them out.
+	who := c.rights.VouchedPerson(s.Tenant, mailbox)
+	if c.site.TenureOf(mailbox).IsRemoved && !who.SeesAll() && !c.Site.Takes(q.Context(), mailbox) {
+		return c.refuseAnswer(q, &s, account.Address, errors.New("the mailbox was removed from the list, and gets no mail"))
+	}
+	c.sessions.SetSealed(q, "session", web.VouchedPurpose, web.VouchedSession{
+		Vouching: c.sessions.VouchedBy(s.Tenant, source, web.SessionLife),
+		Mailbox:  mailbox, Mark: c.setup.MarkOf(mailbox, ""), SignOut: new(c.site.LastSignOut(mailbox)),
+	}, web.SessionLife)
+	c.log.SignIn(q, who, web.ByIssuer)
 	return web.Redirect(cmp.Or(s.Wanted, "/")), nil
 }
 

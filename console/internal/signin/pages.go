@@ -53,6 +53,8 @@ func (c *Pages) Subject() web.Subject {
 			{Method: "GET", Path: oidcPath, Serve: c.finishSignOn, Least: web.Nobody, Page: "login"},
 			{Method: "GET", Path: oidcPath + "/{tenant}", Serve: c.finishSignOn, Least: web.Nobody, Page: "login"},
 			{Method: "POST", Path: "/logout", Serve: c.signOut, Least: web.Nobody, Page: "none"},
+			{Method: "GET", Path: "/sign-outs", Serve: c.askSignOut, Least: web.User, Page: "signout"},
+			{Method: "POST", Path: "/sign-outs", Serve: c.signOutEverywhere, Least: web.User, Page: "signout", API: true},
 			{Method: "GET", Path: enrolLinkPath + "{link}", Serve: c.openEnrolLink, Least: web.Nobody, Page: "none"},
 			{Method: "GET", Path: web.FactorPath, Serve: c.showFactor, Least: web.User, Page: "factor"},
 			{Method: "POST", Path: web.FactorPath, Serve: c.changeFactor, Least: web.User, Page: "factor"},
@@ -60,6 +62,6 @@ func (c *Pages) Subject() web.Subject {
 			{Method: "POST", Path: "/sign-in-links", Serve: c.makeSignInLink, Least: web.Operator, API: true},
 		},
 		Templates:  templates,
-		Translated: []string{"login"},
+		Translated: []string{"login", "signout"},
 	}
 }

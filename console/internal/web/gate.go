@@ -25,7 +25,7 @@ import (
 
 // Every change passes SaveEdit, which asks permit about it, whether it comes from a form, from JSON,
 // from Undo, from a remedy or from a link in a digest. Handlers ask MaySet only to know which buttons
-// to show, or to refuse before they parse. Second factors alone have their own rules: see SaveAuthenticator.
+// to show, or to refuse before they parse. Only SaveAuthenticator and SignOut have their own rules.
 
 // A Gate is the only way to change the Book.
 type Gate struct {
@@ -103,6 +103,7 @@ var guards = map[string]guard{
 	settings.Erase:        accessGuard,
 	settings.SignIn:       accessGuard,
 	tenure.PassedOn:       accessGuard,
+	tenure.SignedOut:      {final: true, access: true}, // see SignOut
 	lesson.Change:         {tenant: ListsRight, final: true, access: true},
 	settings.Resume:       {tenant: everybodysRight, check: (*Gate).checkResume, final: true, access: true},
 

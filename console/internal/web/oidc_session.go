@@ -11,6 +11,7 @@ import (
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/oidc"
+	"sluice/internal/tenant/tenure"
 	"sluice/policy"
 )
 
@@ -30,6 +31,8 @@ type VouchedSession struct {
 	Vouching
 	Mailbox string `json:"m"`
 	Mark    string `json:"n,omitempty"` // see MarkOf
+	// SignOut is as in a Pass.
+	SignOut *tenure.SignOut `json:"s,omitempty"`
 }
 
 func (c *Sessions) VouchedBy(tenant string, s oidc.Source, life time.Duration) Vouching {
@@ -89,6 +92,9 @@ func (c *Sessions) whoIsVouchedFor(r *http.Request) *Person {
 		return nil
 	}
 	if _, ok := c.Stands(s.Vouching); !ok || s.Mark != c.setup.MarkOf(s.Mailbox, "") {
+		return nil
+	}
+	if c.site.LastSignOut(s.Mailbox).Ends(s.SignOut, time.Unix(s.Until, 0).Add(-SessionLife)) {
 		return nil
 	}
 	if _, err := c.Admit(s.Tenant, oidc.Account{Address: s.Mailbox}); err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/store/seal"
@@ -30,7 +31,7 @@ const (
 	SessionLife = 12 * time.Hour
 	// SignInLife is how long a sign-in link works: long enough for slow mail and slow readers.
 	SignInLife = 15 * time.Minute
-	// DeviceLife is how long a device that has used a link of a digest is remembered (see KnownDevice).
+	// DeviceLife is how long a device that has used a link of a digest is remembered (see KnowsDevice).
 	DeviceLife = 180 * 24 * time.Hour
 	// maxDevice is the largest number of mailboxes that are remembered for one device: 8.
 	maxDevice = 8
@@ -58,6 +59,8 @@ type Pass struct {
 	Way     way    `json:"w,omitempty"` // "": an older pod has made it
 	Mark    string `json:"n,omitempty"` // see MarkOf
 	Until   int64  `json:"u"`           // Unix seconds
+	// SignOut is that of the mailbox when the pass was made. Nil: an older pod has made it.
+	SignOut *tenure.SignOut `json:"s,omitempty"`
 	// Factor is the ID of the authenticator for which the session has shown a code, at the time CodeAt.
 	Factor string `json:"f,omitempty"`
 	CodeAt int64  `json:"c,omitempty"`
@@ -67,6 +70,7 @@ type Pass struct {
 
 func (c *Sessions) Seal(purpose string, p Pass, life time.Duration) string {
 	p.Until, p.Home, p.Mark = c.conf.Now().Add(life).Unix(), c.setup.homeOf(p.Mailbox), c.setup.MarkOf(p.Mailbox, p.Tenant)
+	p.SignOut = new(c.site.LastSignOut(p.Mailbox))
 	return c.SealJSON(purpose, p)
 }
 
@@ -84,10 +88,17 @@ func (c *Sessions) OpenJSON(purpose, sealed string, content any) bool {
 	return ok && json.Unmarshal(plain, content) == nil
 }
 
-// Open returns the pass that Seal has sealed. ok is false if it is forged, cut off or too old; the
+// Open returns the pass that Seal has sealed. ok is false if it is forged, cut off, ended or too old; the
 // caller cannot tell which.
 func (c *Sessions) Open(purpose, sealed string) (p Pass, ok bool) {
 	if !c.OpenJSON(purpose, sealed, &p) || c.conf.Now().Unix() >= p.Until || p.Home != c.setup.homeOf(p.Mailbox) || p.Mark != c.setup.MarkOf(p.Mailbox, p.Tenant) {
+		return Pass{}, false
+	}
+	life := SessionLife
+	if purpose == SignInPurpose {
+		life = SignInLife
+	}
+	if c.site.LastSignOut(p.Mailbox).Ends(p.SignOut, time.Unix(p.Until, 0).Add(-life)) {
 		return Pass{}, false
 	}
 	return p, true
@@ -113,7 +124,12 @@ func (c *Sessions) SignInLink(as, of string) (string, error) {
 			return "", BadInput("tenant", "There is no such tenant.")
 		}
 	}
-	return c.conf.URL + "/login/" + c.Seal(SignInPurpose, p, SignInLife), nil
+	return c.MakeLink(p), nil
+}
+
+// MakeLink returns the sign-in link with a pass.
+func (c *Sessions) MakeLink(p Pass) string {
+	return c.conf.URL + "/login/" + c.Seal(SignInPurpose, p, SignInLife)
 }
 
 // LinkAuthor is the name of somebody who has signed in with a link of "sluice console". Stored changes
@@ -183,9 +199,14 @@ func (c *Sessions) SetCookie(w http.ResponseWriter, name, value string, life tim
 	})
 }
 
-// KnownDevice returns the mailboxes for which this device has used a link of a digest. That does not
+// KnowsDevice reports whether this device has used a link of a digest for a mailbox. That does not
 // sign its user in, but saves a second tap.
-func (c *Sessions) KnownDevice(r *http.Request) []string {
+func (c *Sessions) KnowsDevice(r *http.Request, mailbox string) bool {
+	return slices.Contains(c.readDevice(r), c.StampMailbox(mailbox))
+}
+
+// readDevice returns the mailboxes in a device's cookie, as StampMailbox wrote them.
+func (c *Sessions) readDevice(r *http.Request) []string {
 	cookie, err := r.Cookie(c.CookieName("device"))
 	if err != nil {
 		return nil
@@ -199,7 +220,8 @@ func (c *Sessions) KnownDevice(r *http.Request) []string {
 
 // RememberDevice notes that this device has used a link of a digest for a mailbox.
 func (c *Sessions) RememberDevice(w http.ResponseWriter, r *http.Request, mailbox string) {
-	known := slices.DeleteFunc(c.KnownDevice(r), func(m string) bool { return m == mailbox })
+	mailbox = c.StampMailbox(mailbox)
+	known := slices.DeleteFunc(c.readDevice(r), func(m string) bool { return m == mailbox })
 	known = append([]string{mailbox}, known...)
 	known = known[:min(len(known), maxDevice)]
 	c.SetCookie(w, "device", c.conf.Keys.SealText(devicePurpose, []byte(strings.Join(known, "\n"))), DeviceLife)

@@ -21,6 +21,8 @@ type Ledger interface {
 	// TenureOf returns the Tenure of an owner in canonical form, who is in this tenant by the policy in force. It does
 	// not follow aliases.
 	TenureOf(tenant, owner string) Tenure
+	// LastSignOut returns the SignOut of an address in canonical form. It does not follow aliases.
+	LastSignOut(address string) SignOut
 	// Stamp returns the Stamp of mail that is filed now.
 	Stamp(tenant, mailbox string) Stamp
 	// FollowFile records what the file of the Book's last policy has done to tenants, domains and aliases, and removes
@@ -84,6 +86,8 @@ type Tenure struct {
 	// Renames are those who have given up this address. Formerly has the addresses with a Rename to it.
 	Renames  []Rename
 	Formerly []string
+	// IsRemoved is true if the address was taken from a list of mailboxes, and has not come back.
+	IsRemoved bool
 	// IsOldName is true if a renamed mailbox has kept this address as a further one.
 	IsOldName bool
 	// Lent is when the address was last made to lead to somebody else's mailbox, and To is that, for an alias. If Lent is 0, an

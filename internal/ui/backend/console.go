@@ -171,6 +171,7 @@ type Holders interface {
 	// TenureOf is that of tenure.Names.
 	TenureOf(owner string) tenure.Tenure
 	tenure.Questions
+	SignOuts
 	// Roles is for a mailboxes.Plan.
 	Roles() mailboxes.Roles
 }

@@ -60,7 +60,7 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Language: (*exporter).addText, settings.Brand: (*exporter).addBrand,
 	settings.Release: nil, settings.Ask: nil, settings.Delete: nil, settings.OIDC: nil,
 	settings.Read: nil, settings.Search: nil, settings.Download: nil, settings.Restore: nil, settings.Erase: nil, settings.SignIn: nil,
-	tenure.PassedOn: nil,
+	tenure.PassedOn: nil, tenure.SignedOut: nil,
 	settings.Resume: nil, lesson.Change: nil, backend.RejectionKind: nil, backend.AppealKind: nil,
 	settings.Recipients: (*exporter).addText, settings.Mailboxes: nil, settings.LDAP: nil,
 	settings.Tenant: (*exporter).addTenant, settings.Domain: (*exporter).addDomain,

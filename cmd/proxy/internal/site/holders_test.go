@@ -184,6 +184,8 @@ func TestAMailboxThatIsMadeAgainIsANewPerson(t *testing.T) {
 		l.give(vault.Copy, "ann@a.test", "old")
 		old := p.signIn("ann@a.test")
 		l.writeList(p, x, nil)
+		l.want(401, old, "GET /copies")
+		old = p.signIn("ann@a.test")
 		l.wantList(old, "/copies", "old")
 		time.Sleep(time.Minute)
 		l.writeList(p, x, map[string]string{"ann@a.test": "ann@a.test"})

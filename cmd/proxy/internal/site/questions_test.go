@@ -72,18 +72,21 @@ func TestAnAnswerBringsBackRolesAndAliases(t *testing.T) {
 	})
 }
 
-func TestASyncThatLacksHerTakesNothing(t *testing.T) {
+func TestASyncThatLacksHerTakesOnlyHerSessions(t *testing.T) {
 	inSchool(t, func(l *life, x *customer) {
 		all := []mailboxes.Mailbox{{Address: annAt, ID: 1}, {Address: beaAt, ID: 2}}
 		l.follow(l.anyPod(), x, []mailboxes.Mailbox{{Address: annAt}, {Address: beaAt}}) // as an earlier version has left it
 		l.must(operatorToken, `PATCH /settings/tenant:x {"aliases": {"sales@a.test": "ann@a.test"}}`, nil)
 		l.enrol(annAt, "hers")
 		l.give(vault.Held, annAt, "hers")
-		ann := l.anyPod().signIn(annAt)
+		ann, bea := l.anyPod().signIn(annAt), l.anyPod().signIn(beaAt)
 		for _, reading := range [][]mailboxes.Mailbox{all, all[1:], all, {{Address: annAt}, all[1]}, all} {
 			l.follow(l.anyPod(), x, reading)
 		}
 		l.wantOpen("")
+		l.want(401, ann, "GET /mail")
+		l.want(200, bea, "GET /mail")
+		ann = l.anyPod().signIn(annAt)
 		l.wantList(ann, "/quarantine", "hers")
 		l.wantList(ann, "/mail", "hers")
 		l.wantFactor(annAt, "hers")

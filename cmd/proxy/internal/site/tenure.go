@@ -24,6 +24,9 @@ func (s *Site) TenureOf(owner string) tenure.Tenure {
 	return vaultmail.Names{Policy: s.Policy(), Ledger: s.Ledger()}.TenureOf(owner)
 }
 
+// LastSignOut implements backend.SignOuts.
+func (s *Site) LastSignOut(address string) tenure.SignOut { return s.Ledger().LastSignOut(address) }
+
 // Stamp is vault.Options.Stamp. Without the records it returns nil, and the time of the entry will decide.
 func (s *Site) Stamp(tenant, mailbox string) *tenure.Stamp {
 	if s.book.Incomplete() {

@@ -1,0 +1,24 @@
+package backend
+
+import (
+	"context"
+
+	"sluice/internal/tenant/tenure"
+)
+
+// SignOuts knows whose sessions and links were ended.
+type SignOuts interface {
+	// LastSignOut is that of tenure.Ledger.
+	LastSignOut(address string) tenure.SignOut
+}
+
+type hostLinkKey struct{}
+
+// WithHostLink marks a request for a sign-in link as that of "sluice console". Such a link needs neither a second
+// factor nor single sign-on, so nothing that a client sends can ask for one.
+func WithHostLink(ctx context.Context) context.Context {
+	return context.WithValue(ctx, hostLinkKey{}, true)
+}
+
+// IsHostLink reports whether ctx comes from WithHostLink.
+func IsHostLink(ctx context.Context) bool { return ctx.Value(hostLinkKey{}) != nil }

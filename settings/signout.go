@@ -1,0 +1,73 @@
+package settings
+
+import (
+	"strings"
+
+	lists "sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/tenure"
+	"sluice/policy"
+)
+
+const (
+	signedOutNumber = 98
+	// sessionsEndNumber is the kind of the record whose time is the tenure.SignOut of an address, a domain or a pattern.
+	// It is not in kinds, so nobody can undo it, and a large removal does not bury the list of changes. It is no field
+	// of the deed, as an older pod would drop that.
+	sessionsEndNumber = 99
+)
+
+var sessionsEndKind = &kind{number: sessionsEndNumber}
+
+// LastSignOut implements tenure.Ledger.
+func (p people) LastSignOut(address string) tenure.SignOut {
+	return tenure.SignOut(p.findSessionsEnd(address))
+}
+
+// findSessionsEnd returns the time of the latest record for an owner, its domain, or the pattern that has the domain.
+// The value does not count: an older pod empties it when the name changes hands.
+func (b *Book) findSessionsEnd(owner string) int64 {
+	own, _ := b.single(owner, sessionsEndNumber)
+	last := own.version.time
+	for name := policy.DomainOf(owner); name != ""; {
+		above, _ := b.single(name, sessionsEndNumber)
+		last = max(last, above.version.time)
+		dot := strings.IndexByte(name[1:], '.')
+		if dot < 0 || b.deeds.of(name) != nil || b.WasClaimed(name) {
+			break
+		}
+		name = name[1+dot:]
+	}
+	return last
+}
+
+// endSessions ends the sessions and links of an address, or of all addresses in a domain or a pattern.
+func (s *clearing) endSessions(owner string) {
+	s.changes[recordKey{owner, sessionsEndNumber, ""}] = checked{
+		Change: Change{Owner: owner, Value: yes, Until: tenure.Time(s.now).Add(tenure.SignOutLife)},
+		kind:   sessionsEndKind, index: s.index, replaces: s.book.findSessionsEnd(owner),
+	}
+}
+
+// signOut is endSessions for a mailbox, and for the addresses that it may have had earlier: a cookie or a link keeps
+// the one for which it was made.
+func (s *clearing) signOut(mailbox string) {
+	s.endSessions(mailbox)
+	in := s.book.inForce.Load()
+	m, err := policy.ParseMailbox(mailbox)
+	if in == nil || err != nil {
+		return
+	}
+	for _, other := range in.AliasesThrough(m) {
+		address := string(other.AppendAddress(nil))
+		mayBeOldName := s.book.isAlias(address) || s.book.mailboxDeed(address).Renamed != nil
+		if mayBeOldName && in.TenantOf(other.Domain) == in.TenantOf(m.Domain) {
+			s.endSessions(address)
+		}
+	}
+}
+
+// losesMailbox reports whether an effect takes a mailbox from its holder, and gives her no other.
+func (p *passing) losesMailbox(e lists.Effect) bool {
+	_, isRenamed := p.renames[e.Address]
+	return e.Before.IsMailbox() && !isRenamed && (!e.After.IsMailbox() || p.hasOtherID(e.Address))
+}
