@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/settings"
@@ -191,7 +192,8 @@ type signInLink struct {
 	Expires time.Time `json:"expires"`
 }
 
-// makeSignInLink returns a link for somebody whom mail cannot reach, or for a provider's portal.
+// makeSignInLink returns a link for somebody whom mail cannot reach, or for a provider's portal. Its holder reads
+// the mailbox's mail without a further record, so there is no link unless this one is saved.
 func (c *Pages) makeSignInLink(q *web.Call) (any, error) {
 	var in struct {
 		For string `json:"for"`
@@ -213,6 +215,9 @@ func (c *Pages) makeSignInLink(q *web.Call) (any, error) {
 	if err := c.gate.Save(q, []settings.Change{record}); err != nil {
 		return nil, err
 	}
-	link := c.sessions.URL() + "/login/" + c.sessions.Seal(web.SignInPurpose, web.Pass{Mailbox: address, Way: web.ByPortal}, web.SignInLife)
-	return signInLink{link, c.setup.Now().Add(web.SignInLife).Truncate(time.Second)}, nil
+	pass := web.Pass{Mailbox: address, Way: web.ByPortal}
+	if backend.IsHostLink(q.Context()) {
+		pass.Way = web.ByHost
+	}
+	return signInLink{c.sessions.MakeLink(pass), c.setup.Now().Add(web.SignInLife).Truncate(time.Second)}, nil
 }

@@ -1,15 +1,20 @@
 package daemon
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/json"
+	"io"
 	"log/slog"
 	"net/http"
+	"net/url"
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
 	"sluice/internal/tenant/audit"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -65,6 +70,11 @@ func (c *webConsole) serveSignIn(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusConflict, "the console is served nowhere: set console.address")
 		return
 	}
+	if r.URL.Query().Get("as") == "user" {
+		c.serveUserLink(w, r)
+		return
+	}
+	// A link for a role needs no store, as it is the way in during an outage. What its holder reads is recorded then.
 	link, err := c.SignInLink(r.URL.Query().Get("as"), r.URL.Query().Get("for"))
 	if err != nil {
 		answer(w, http.StatusBadRequest, err.Error())
@@ -73,6 +83,32 @@ func (c *webConsole) serveSignIn(w http.ResponseWriter, r *http.Request) {
 	logCommand(c.site, r, audit.Change{Kind: settings.SignIn, Name: r.URL.Query().Get("for"), After: r.URL.Query().Get("as")})
 	answer(w, http.StatusOK, link)
 }
+
+// serveUserLink passes a request to POST /sign-in-links, which records the link, and answers in plain text.
+func (c *webConsole) serveUserLink(w http.ResponseWriter, r *http.Request) {
+	body, _ := json.Marshal(map[string]string{"for": r.URL.Query().Get("for")}) // texts always can be
+	r = r.Clone(backend.WithHostLink(r.Context()))
+	r.URL = &url.URL{Path: "/-/api/v1/sign-in-links"}
+	r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+	got := &bufferedAnswer{header: http.Header{}}
+	c.serveAPI(got, r)
+	var made struct{ Link, Error string }
+	_ = json.Unmarshal(got.Bytes(), &made) // an answer that is not JSON is passed on as it is
+	if got.status == http.StatusServiceUnavailable {
+		made.Error = "a link for a mailbox has to be recorded, and no store has confirmed that; an operator's link needs no store"
+	}
+	answer(w, got.status, cmp.Or(made.Link, made.Error, got.String()))
+}
+
+// A bufferedAnswer is an http.ResponseWriter that sends nothing.
+type bufferedAnswer struct {
+	bytes.Buffer
+	header http.Header
+	status int
+}
+
+func (a *bufferedAnswer) Header() http.Header    { return a.header }
+func (a *bufferedAnswer) WriteHeader(status int) { a.status = status }
 
 // announceConsole logs where the console is. Without a secret, links end with this process, so the log
 // has a new one at each start.

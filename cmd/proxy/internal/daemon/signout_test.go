@@ -1,0 +1,78 @@
+package daemon
+
+import (
+	"strings"
+	"testing"
+
+	"sluice/internal/testkit/storetest"
+)
+
+// signIn returns the cookie from a link of "sluice console --as user".
+func (s *storedSite) signIn(address string) string {
+	s.t.Helper()
+	_, link, _ := strings.Cut(callAdmin(s.Proxy, "POST /-/console?as=user&for="+address, "").Body.String(), "/login/")
+	cookie, _, _ := strings.Cut(callAdmin(s.Proxy, "GET /login/"+strings.TrimSpace(link), "").Header().Get("Set-Cookie"), ";")
+	s.wantSession("a new session of "+address, cookie, 200)
+	return cookie
+}
+
+func (s *storedSite) wantSession(what, cookie string, status int) {
+	s.t.Helper()
+	if got := callAdmin(s.Proxy, "GET /api/v1/changes", cookie).Code; got != status {
+		s.t.Errorf("%s: %d, want %d", what, got, status)
+	}
+}
+
+func TestWhatEndsSessions(t *testing.T) {
+	t.Parallel()
+	s := newStoredSite(t)
+	s.start(0)
+	const edit = "POST /mailboxes/tenant:school "
+	rename := func(old, to string) string {
+		return edit + `{"remove": ["` + old + `@school.test"], "add": [{"address": "` + to + `@school.test", "addresses": ["` + old + `@school.test"]}]}`
+	}
+	s.ask(addShop, "200 ")
+	cases := []struct {
+		address  string
+		requests []string
+		status   int
+	}{
+		{"stays@school.test", nil, 200},
+		{"a@school.test", []string{`POST /sign-outs {"for": "a@school.test"}`}, 401},
+		{"b@school.test", []string{edit + `{"remove": ["b@school.test"]}`}, 401},
+		{"c@school.test", []string{rename("c", "c2")}, 200},
+		{"d@school.test", []string{rename("d", "d2"), `POST /sign-outs {"for": "d2@school.test"}`}, 401},
+		{"e@shop.test", []string{`PATCH /settings/tenant:shop {"domains": []}`, addShop}, 401},
+	}
+	var cookies []string
+	for i, c := range cases {
+		if strings.HasSuffix(c.address, "@school.test") {
+			s.ask(edit+`{"add": [{"address": "`+c.address+`"}]}`, "200 ")
+		}
+		cookies = append(cookies, s.signIn(c.address))
+		for _, request := range c.requests {
+			s.ask(request, "200 ")
+		}
+		s.wantSession(c.address, cookies[i], c.status)
+	}
+	s.start(0)
+	for i, c := range cases {
+		s.wantSession(c.address+" after a restart", cookies[i], c.status)
+	}
+}
+
+func TestOnlyALinkForAMailboxNeedsAStore(t *testing.T) {
+	t.Parallel()
+	s, bucket := newStoredSite(t), storetest.NewFaulty("one")
+	s.buckets = []*storetest.Faulty{bucket}
+	s.start(0)
+	s.signIn("ann@school.test")
+	s.ask("GET /changes", `"owner":"ann@school.test","kind":"sign_in"`)
+	s.await("sign-in by the host's link", func() bool { return strings.Contains(s.log.String(), `"way":"host"`) })
+	bucket.Set(storetest.Down)
+	for query, want := range map[string]string{
+		"as=operator": "/login/", "as=admin&for=school": "/login/", "as=user&for=ann@school.test": "has to be recorded", "as=user": "not a mail address",
+	} {
+		s.wantIn(query, callAdmin(s.Proxy, "POST /-/console?"+query, "").Body.String(), want)
+	}
+}
