@@ -154,3 +154,12 @@ func TestTokensNameTheirMakers(t *testing.T) {
 		t.Error("the page names no maker")
 	}
 }
+
+func TestErasureSignsOutOnlyThePresentHolder(t *testing.T) {
+	w := newSignOutWorld(t)
+	hers, admin := w.as("user", ann), w.as("user", schoolAdmin)
+	admin.want(200, "DELETE /vault/"+ann+"?holder=former")
+	hers.wantStatus(200, "/mail")
+	admin.want(200, "DELETE /vault/"+ann)
+	hers.wantStatus(401, "/mail")
+}

@@ -168,7 +168,7 @@ func TestTrailOfAccess(t *testing.T) {
 	}
 	it.send("DELETE", "/vault/"+ann, "")
 	const by = "access|#it|school|#ann|"
-	trail.want(by+"read|"+id, by+"read|"+id, by+"download|"+id, by+"search|", by+"restore|"+id, by+"erase|")
+	trail.want(by+"read|"+id, by+"read|"+id, by+"download|"+id, by+"search|", by+"restore|"+id, by+"erase|", "change|#it|school|#ann|sign_out|#ann||yes|true")
 }
 
 func TestTrailOfRefusedAccess(t *testing.T) {

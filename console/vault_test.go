@@ -457,7 +457,7 @@ func TestErase(t *testing.T) {
 	if r := admin.press("/vault/"+ann, "address", "tom@school.test"); r.Code != http.StatusBadRequest {
 		t.Errorf("with another address typed: %d", r.Code)
 	}
-	if page := text(admin.press("/vault/"+ann, "address", ann)); !strings.Contains(page, "Quarantined messages: 1. Copies: 1.") || !strings.Contains(page, "These records expire by") || len(w.accesses()) != 1 {
+	if page := text(admin.press("/vault/"+ann, "address", ann)); !strings.Contains(page, "Quarantined messages: 1. Copies: 1.") || !strings.Contains(page, "These records expire by") || len(w.accesses()) != 2 { // the erasure and the sign-out
 		t.Errorf("erased:\n%s", page)
 	}
 	if len(decode[mail.HeldPage](t, admin.send("GET", "/copies?rcpt=tom@school.test", "")).Copies) != 1 {

@@ -103,6 +103,9 @@ func (c *Pages) erase(q *web.Call) (any, error) {
 		return nil, err
 	}
 	page.Removed = page.describeRemoved()
+	if page.SignedOut {
+		page.Removed += " The mailbox’s sessions and links have ended."
+	}
 	switch {
 	case page.HasErased(), !page.Outside, readHolder(q) != "": // scripts may repeat the erasure of a mailbox
 		return page, nil
@@ -123,9 +126,17 @@ func (c *Pages) erasePerson(q *web.Call, p vaultaccess.Person, page *Erasure) (e
 	if isMailbox {
 		mail.recordErasure(q, p)
 	}
-	if page.History, page.Silent = c.eraseSubjects(q, p); page.Silent != nil {
+	if p.Present && !page.Lent && !page.Outside { // the holder of an alias is a colleague
+		if page.SignedOut = c.gate.SignOut(q, p.Address) == nil; !page.SignedOut {
+			page.Silent = append(page.Silent, "The sessions")
+			page.Remains = "The sessions and links of this mailbox could not be ended. Erase once more later.\n" + page.Remains
+		}
+	}
+	var silent []string
+	if page.History, silent = c.eraseSubjects(q, p); silent != nil {
+		page.Silent = append(silent, page.Silent...)
 		page.Remains = "Subjects or file names may remain in these pods and stores, which did not answer or run an earlier version: " +
-			strings.Join(page.Silent, ", ") + ". Erase once more later.\n" + page.Remains
+			strings.Join(silent, ", ") + ". Erase once more later.\n" + page.Remains
 	}
 	if page.Reports, err = c.eraseReports(q, p); err != nil {
 		page.Silent = append(page.Silent, "The reports")

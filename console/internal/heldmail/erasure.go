@@ -21,6 +21,8 @@ type Erasure struct {
 	Remains string `json:"remains"` // what erasing does not reach, a line for each kind
 	// Silent has the pods and stores whose history may still have her subjects or file names.
 	Silent []string `json:"silent,omitempty"`
+	// SignedOut is true if her sessions and links were ended.
+	SignedOut bool `json:"-"`
 
 	Mailbox string              `json:"-"`
 	Shared  bool                `json:"-"` // several people have had it, so the visitor has to say whom he means

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/factor"
@@ -242,6 +243,9 @@ func (c change) Word() string {
 	}
 	if c.Kind == settings.Restore && c.MessagePath() != "" {
 		return "A message restored"
+	}
+	if id := c.accessed(); (c.Kind == settings.Delete || c.Kind == settings.Erase) && !web.IsMailbox(id) && findShelf(id) == heldmail.CopyShelf {
+		return "A copy deleted"
 	}
 	if web.IsAccess(c.Kind) && c.Kind != backend.RejectionKind {
 		return strings.ReplaceAll(words, "%s", web.Plain(c.accessed()))
