@@ -1,0 +1,171 @@
+package main
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+var (
+	toAnn        = probe{alone: inMailbox}
+	localProgram = probe{to: "kim@far.test", swaks: "--server 127.0.0.1", alone: atFar}
+	// The content filter of these hosts is far.test's server, which keeps all that it gets.
+	filtered = probe{alone: atFar}
+)
+
+const filterOption = "content_filter=smtp:[192.0.2.2]"
+
+var postfixHosts = []hostKind{
+	{
+		name: "programs relay and log in at localhost",
+		prepare: `echo -e 'service auth {\n unix_listener /var/spool/postfix/private/auth {\n mode = 0666\n }\n}' > /etc/dovecot/local.conf; systemctl restart dovecot
+			postconf -e smtpd_sasl_auth_enable=yes smtpd_sasl_type=dovecot smtpd_sasl_path=private/auth`,
+		probes: []probe{toAnn, localProgram, {client: "2001:db8::2", alone: inMailbox}, {to: "gone@example.test", alone: bounces},
+			{to: "ann@localhost", swaks: "--server 127.0.0.1 --auth PLAIN --auth-user ann --auth-password secret", alone: inMailbox}},
+		says: []string{"is not filtered", "smtpd_sasl_auth_enable"},
+		then: checkSharedPort,
+	},
+	{
+		name:    "TLS is required, and there is no IPv6",
+		prepare: "postconf -e smtpd_tls_security_level=encrypt inet_protocols=ipv4",
+		probes:  []probe{toAnn, {isClear: true, alone: bounces, behind: inMailbox}},
+		says:    []string{"tls: may", "requires TLS"},
+		then: func(d *debian) {
+			d.want(d.run("! (: </dev/tcp/::1/25)"), "refused") // so a program that tries ::1 first still reaches Postfix
+			d.run(readManual(d.t).protect)
+			d.wantFate(probe{isClear: true}, bounces)
+			d.wantFate(toAnn, inMailbox)
+		},
+	},
+	{
+		name: "an access map requires TLS of one sender",
+		prepare: `echo 'sender1.test reject_plaintext_session' > /etc/postfix/tls; postmap /etc/postfix/tls
+			postconf -e 'smtpd_sender_restrictions=check_sender_access hash:/etc/postfix/tls' plaintext_reject_code=530`,
+		probes: []probe{toAnn},
+		says:   []string{"tls: may", "reject_plaintext_session"},
+	},
+	{
+		name: "domains in a database, subdomains, and other hosts that relay",
+		prepare: `echo '/^(kim@)?customer[.]test$/ ann@example.test' > /etc/postfix/virtual
+			postconf -e virtual_alias_maps=regexp:/etc/postfix/virtual relay_domains=lists.test 'relay_transport=relay:[192.0.2.2]' 'mynetworks=127.0.0.0/8 198.18.200.0/24'`,
+		probes: []probe{{to: "kim@customer.test", alone: inMailbox, behind: waits}, {to: "kim@old.lists.test", alone: atFar},
+			{to: "kim@far.test", client: "198.18.200.1", alone: atFar, behind: waits}},
+		says: []string{"virtual_alias_domains", "198.18.200.0/24", "postconf -Me '2525/inet="},
+	},
+	{
+		name: "port 25 has a filter and rules of its own, and Amavis has port 10025",
+		prepare: `echo '/^X-Spam-Flag: *yes/ DISCARD' > /etc/postfix/headers; postconf -e header_checks=regexp:/etc/postfix/headers
+			postconf -Me '127.0.0.1:10025/inet=127.0.0.1:10025 inet n - y - - smtpd' \
+				'smtp/inet=smtp inet n - y - - smtpd -o ` + filterOption + ` -o { smtpd_client_restrictions = reject_unknown_reverse_client_hostname, check_client_access inline:{198.18.2.1=REJECT} }'`,
+		probes: []probe{filtered, {client: "198.18.2.1", alone: bounces}, {client: "198.18.201.1", alone: waits, behind: atFar}},
+		says:   []string{"127.0.0.1:10035", "header_checks", "X-Spam-Flag", "connection.ptr_missing"},
+	},
+	{
+		name: "postscreen, with the filter behind it",
+		prepare: `postconf -e postscreen_greet_wait=1s
+			postconf -Me 'smtp/inet=smtp inet n - y - 1 postscreen' 'smtpd/pass=smtpd pass - - y - - smtpd -o ` + filterOption + `'`,
+		probes: []probe{filtered, localProgram},
+		says:   []string{"postscreen"},
+	},
+	{
+		name:    "Postfix sends from a fixed address, and port 8443 is taken",
+		prepare: "postconf -e smtp_bind_address=192.0.2.1; postconf -Me '8443/inet=8443 inet n - y - - smtpd'",
+		probes:  []probe{toAnn},
+		says:    []string{"https://mx.example.test:8444"},
+		then: func(d *debian) {
+			d.run(readManual(d.t).relay + "systemctl restart postfix@-")
+			d.wantFate(localProgram, atFar)
+			awaitFile(d.t, farMail, "s=sluice")
+		},
+	},
+	{
+		name: "the PROXY protocol, and rules about HELO",
+		prepare: `postconf -e 'smtpd_helo_restrictions=permit_mynetworks check_helo_access inline:{mx.example.test=REJECT} reject_non_fqdn_helo_hostname'
+			postconf -Me '127.0.0.1:12525/inet=127.0.0.1:12525 inet n - y - - smtpd -o smtpd_upstream_proxy_protocol=haproxy'`,
+		flags:  "--server 127.0.0.1:12525 --identity proxy_v2",
+		probes: []probe{toAnn, localProgram, {helo: "pc", alone: bounces}},
+	},
+	{
+		name: "a header check would reject every message",
+		prepare: `echo '/^Received:.*by mx[.]example[.]test [(][^P]/ REJECT forged' > /etc/postfix/headers
+			postconf -e header_checks=regexp:/etc/postfix/headers`,
+		probes:  []probe{toAnn},
+		says:    []string{"header_checks", "Received", "--force"},
+		refuses: true,
+	},
+	{
+		name:    "the null sender is refused",
+		prepare: "postconf -e 'smtpd_sender_restrictions=check_sender_access inline:{<>=REJECT}'",
+		probes:  []probe{toAnn},
+		says:    []string{"refuses postmaster@example.test", "--force"},
+		refuses: true,
+	},
+	{
+		name:    "the same, with the flag",
+		prepare: "postconf -e 'smtpd_sender_restrictions=check_sender_access inline:{<>=REJECT}'",
+		flags:   "--force",
+		probes:  []probe{toAnn},
+	},
+}
+
+func movePostfixHosts(t *testing.T) {
+	d := newDebian(t, reachFar)
+	const addIPv6 = "ip addr add 2001:db8::2/64 dev wire nodad; ip -n host addr add 2001:db8::1/64 dev wire nodad"
+	if out, err := exec.Command("sh", "-ec", addIPv6).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	startInternet(t)
+	d.boot()
+	d.run(readManual(t).install + "cp /etc/postfix/ma*.cf /srv")
+	moveHosts(d, mailServer{
+		reset:   "cp /srv/ma*.cf /etc/postfix",
+		restart: "systemctl restart postfix@-; cp /etc/postfix/ma*.cf /root; (" + showPostfix + ") > before",
+		move: func(d *debian, kind hostKind) (string, error) {
+			plan, err := d.try("sluice setup example.test "+kind.flags, "")
+			if err != nil {
+				d.wantRefusal("sluice setup --apply", kind.says...)
+				return plan, err
+			}
+			return plan + d.run(findCommands(t, plan, "Postfix has to leave")+findCommands(t, plan, "To go on")), nil
+		},
+		goBack: func(d *debian) {
+			if out := d.run("sluice setup --way-back"); strings.Contains(out, "The way back") {
+				d.run(findCommands(t, out, "The way back"))
+			}
+			d.run("diff -I 12525 before <(" + showPostfix + ")") // the port with the PROXY protocol was only for Sluice
+		},
+	}, postfixHosts)
+}
+
+func (d *debian) wantFate(p probe, want fate) {
+	d.t.Helper()
+	if got, reply := d.sendProbe(p); got != want {
+		d.t.Errorf("%+v is %s, want %s: %s", p, got, want, reply)
+	}
+}
+
+// checkSharedPort sees that Sluice and Postfix each keep their addresses of port 25, whichever starts first.
+func checkSharedPort(d *debian) {
+	check := func() {
+		d.t.Helper()
+		before := len(findFiles(hostRoot+"/home/ann", "(Sluice)"))
+		d.wantFate(toAnn, inMailbox)
+		d.wantFate(probe{client: "2001:db8::2"}, inMailbox)
+		await(d.t, "both messages from Sluice", func() bool { return len(findFiles(hostRoot+"/home/ann", "(Sluice)")) == before+2 })
+		d.wantFate(localProgram, atFar)
+		d.want(d.run("head -1 </dev/tcp/::1/25"), "Postfix")
+		d.run("! sluice status | grep port_shared")
+	}
+	for _, unit := range []string{"postfix@-", "sluice", "sluice.socket sluice"} {
+		d.run("systemctl restart " + unit)
+		check()
+	}
+	d.reboot()
+	check()
+
+	d.run("cp ma*.cf /etc/postfix; systemctl restart postfix@-") // as the upgrade of a mail stack does
+	d.wantFate(toAnn, inMailbox)
+	d.want(d.run("! sluice status"), "CRITICAL", "port_shared", "sluice setup --apply")
+	d.run(findCommands(d.t, d.run("! sluice setup --apply"), "Move it"))
+	check()
+}
