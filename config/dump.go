@@ -162,6 +162,8 @@ func (p printer) scalarText(v reflect.Value, path string) string {
 		return p.quote(formatted(v.Interface()), path)
 	case v.Kind() == reflect.Pointer:
 		return p.scalarText(v.Elem(), path)
+	case v.Kind() == reflect.String && v.String() == "0" && p.without != nil:
+		return `"0"` // quoteYAML takes it for an amount, but a text setting refuses a number
 	case v.Kind() == reflect.String:
 		return p.quote(v.String(), path)
 	}
