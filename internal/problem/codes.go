@@ -22,6 +22,7 @@ const (
 	SpoolStranded      Code = "spool_stranded"
 	SpoolUnread        Code = "spool_unread"
 	ClientsHidden      Code = "clients_hidden"
+	PortShared         Code = "port_shared"
 	ResolverDown       Code = "resolver_down"
 	DNSListOff         Code = "dns_list_off"
 	DNSListEmpty       Code = "dns_list_empty"
@@ -92,6 +93,7 @@ var kinds = map[Code]struct {
 	SpoolStranded:      {Critical, 5 * time.Minute, "SluiceMailStranded"},
 	SpoolUnread:        {Critical, 5 * time.Minute, ""},
 	ClientsHidden:      {Critical, 5 * time.Minute, "SluiceClientAddressesHidden"},
+	PortShared:         {Critical, 5 * time.Minute, ""},
 	ResolverDown:       {Warning, 2 * time.Minute, "SluiceNameServerDown"},
 	DNSListOff:         {Warning, 15 * time.Minute, "SluiceDNSListOff"},
 	DNSListEmpty:       {Warning, 15 * time.Minute, ""},

@@ -1,5 +1,4 @@
-// Package account finds out which account of this host is at the other end of a TCP connection, and whether a list of
-// accounts and groups has it.
+// Package account names the accounts of this host, and finds them in lists of accounts and groups.
 //
 // The program is linked without the C library, so names come from /etc/passwd and /etc/group alone. These are read at
 // each question, so that a change counts at once.

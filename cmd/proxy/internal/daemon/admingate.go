@@ -14,6 +14,7 @@ import (
 
 	"sluice/cmd/proxy/internal/account"
 	"sluice/cmd/proxy/internal/site"
+	"sluice/cmd/proxy/internal/tcptable"
 	"sluice/internal/tenant/audit"
 )
 
@@ -31,7 +32,7 @@ type clientKey struct{}
 
 // withClient returns the context for a connection's requests. The kernel is asked for its client once at most.
 func withClient(ctx context.Context, conn net.Conn) context.Context {
-	return context.WithValue(ctx, clientKey{}, sync.OnceValues(func() (account.ID, error) { return account.FindClient(conn) }))
+	return context.WithValue(ctx, clientKey{}, sync.OnceValues(func() (account.ID, error) { return tcptable.FindClient(conn) }))
 }
 
 // identifyCaller returns who has sent a request from this host.

@@ -120,6 +120,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"cluster", clustering}, // services below it can still reach the other pods while they stop
 		{"log", records},
 		{"sessions", openSessions(server, here, log)},
+		{"ports", watchPorts(p.sockets)},
 		{"stores", storing},
 		{"acme", certificates.openACME(conf, stores, pod, phase)},
 		{"certificates", renewing},

@@ -1,4 +1,5 @@
-package account
+// Package tcptable reads the kernel's tables of TCP sockets: who owns a client's socket, and who else listens at a port.
+package tcptable
 
 import (
 	"bufio"
@@ -13,6 +14,8 @@ import (
 	"os"
 	"strings"
 	"syscall"
+
+	"sluice/cmd/proxy/internal/account"
 )
 
 // The kernel's tables of TCP sockets. Netlink would find one socket without listing all, but the unit forbids it.
@@ -31,7 +34,7 @@ var (
 )
 
 // FindClient returns the account that owns the other end of an accepted connection.
-func FindClient(conn net.Conn) (ID, error) {
+func FindClient(conn net.Conn) (account.ID, error) {
 	tcp, isTCP := conn.(*net.TCPConn)
 	if !isTCP {
 		return "", errUnlisted
@@ -61,7 +64,7 @@ func isConnected(conn *net.TCPConn) bool {
 }
 
 // searchTables returns the owner of the socket that leads from client to server.
-func searchTables(client, server netip.AddrPort) (ID, error) {
+func searchTables(client, server netip.AddrPort) (account.ID, error) {
 	if client.Addr().Unmap().Is4() {
 		if id, err := searchFile(tableIPv4, formatEnds(client, server, net.IPv4len)); err != errUnlisted {
 			return id, err
@@ -71,7 +74,7 @@ func searchTables(client, server netip.AddrPort) (ID, error) {
 	return searchFile(tableIPv6, formatEnds(client, server, net.IPv6len))
 }
 
-func searchFile(name string, ends []byte) (ID, error) {
+func searchFile(name string, ends []byte) (account.ID, error) {
 	table, err := os.Open(name)
 	if name == tableIPv6 && errors.Is(err, os.ErrNotExist) { // the kernel has no IPv6
 		return "", errUnlisted
@@ -106,7 +109,7 @@ const (
 )
 
 // findOwner returns the owner of the socket whose row in a table has these ends.
-func findOwner(table io.Reader, ends []byte) (ID, error) {
+func findOwner(table io.Reader, ends []byte) (account.ID, error) {
 	rows := bufio.NewScanner(table)
 	for rows.Scan() {
 		_, rest, found := bytes.Cut(rows.Bytes(), ends)
@@ -118,7 +121,7 @@ func findOwner(table io.Reader, ends []byte) (ID, error) {
 		if len(columns) <= inodeColumn || columns[stateColumn] != established || columns[inodeColumn] == "0" {
 			return "", errClosed
 		}
-		return ID(columns[ownerColumn]), nil
+		return account.ID(columns[ownerColumn]), nil
 	}
 	return "", cmp.Or(rows.Err(), errUnlisted)
 }

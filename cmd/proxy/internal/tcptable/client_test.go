@@ -1,4 +1,4 @@
-package account
+package tcptable
 
 import (
 	"fmt"
@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"sluice/cmd/proxy/internal/account"
 )
 
 func listen(t *testing.T, address string) *net.TCPListener {
@@ -45,7 +47,7 @@ func connect(t *testing.T, l net.Listener, from *net.TCPAddr) (client *net.TCPCo
 func TestClientThatHasClosedIsUnknown(t *testing.T) {
 	for name, end := range map[string]func(*net.TCPConn) error{"closed": (*net.TCPConn).Close, "half closed": (*net.TCPConn).CloseWrite} {
 		client, server := connect(t, listen(t, "127.0.0.1:0"), nil)
-		if id, err := FindClient(server); id != Own() || err != nil {
+		if id, err := FindClient(server); id != account.Own() || err != nil {
 			t.Errorf("open: got %q, %v", id, err)
 		}
 		fmt.Fprint(client, "POST /-/reload HTTP/1.0\r\n\r\n")
@@ -71,7 +73,7 @@ func TestLaterClientWithTheSamePortIsNotTaken(t *testing.T) {
 	if id, err := FindClient(first); err != errClosed {
 		t.Errorf("the first: got %q, %v", id, err)
 	}
-	if id, err := FindClient(second); id != Own() {
+	if id, err := FindClient(second); id != account.Own() {
 		t.Errorf("the second: got %q, %v", id, err)
 	}
 }
@@ -87,7 +89,7 @@ func TestIPv6SocketToAnIPv4Address(t *testing.T) {
 	if err := syscall.Connect(socket, &syscall.SockaddrInet6{Addr: to.Addr().As16(), Port: int(to.Port())}); err != nil {
 		t.Fatal(err)
 	}
-	if id, err := FindClient(accept(t, l)); id != Own() {
+	if id, err := FindClient(accept(t, l)); id != account.Own() {
 		t.Errorf("got %q, %v", id, err)
 	}
 }
@@ -104,14 +106,14 @@ func TestOnlyTheOpenSocketWithBothEndsCounts(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(1, 2))
 	for round := range 50 {
-		table, owners := "", map[string]ID{}
+		table, owners := "", map[string]account.ID{}
 		for _, i := range random.Perm(len(all) * len(all)) {
 			ends := formatEnds(all[i/len(all)], all[i%len(all)], []int{net.IPv4len, net.IPv6len}[round%2])
 			owners[string(ends)] = ""
 			switch random.IntN(4) {
 			case 0:
 				table += formatRow(ends, established, 1000+i, 77)
-				owners[string(ends)] = ID(fmt.Sprint(1000 + i))
+				owners[string(ends)] = account.ID(fmt.Sprint(1000 + i))
 			case 1:
 				table += formatRow(ends, established, 0, 0)
 			case 2:
