@@ -31,7 +31,8 @@ mount --bind etc /etc
 mount -t tmpfs tmpfs /run
 mount -t tmpfs tmpfs /var/lib
 mkdir -p /run/systemd/system
-PATH="$1/bin:$PATH" sluice setup y.test --hostname=mx.test --server="$3" --store=mail --dns-lists=yes --clamd=no --spamd=no --learn=no --apply
+force=$(bin/sluice setup --help | grep -o -m 1 -e --force || :) # the sink would relay; older releases lack the flag
+PATH="$1/bin:$PATH" sluice setup y.test $force --hostname=mx.test --server="$3" --store=mail --dns-lists=yes --clamd=no --spamd=no --learn=no --apply
 rm bin/sluice
 `
 

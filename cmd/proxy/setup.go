@@ -43,6 +43,7 @@ type setupFlags struct {
 type setupCommand struct {
 	Answers setupFlags `embed:""`
 	Apply   bool       `help:"Write the files and start the service, as root. No file is overwritten, except to add a store, scanners or DNS lists, or to change the language model."`
+	Force   bool       `help:"Start Sluice although setup expects your mail server to refuse its mail, or to trust all of it."`
 	WayBack bool       `help:"Only print the commands that take Sluice out of this host's mail flow."`
 }
 
@@ -88,6 +89,7 @@ func (c *setupCommand) Run(a *app) error {
 	if err != nil {
 		return err
 	}
+	plan.Force = c.Force
 	if !c.Apply {
 		return plan.Propose(a.stdout)
 	}

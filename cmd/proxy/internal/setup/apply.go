@@ -17,8 +17,13 @@ import (
 // Apply writes the files, checks them as the service's user, starts the service, and prints what is left to do. If it
 // fails before the start, it takes back all that it did. After that the files stay: the service may have sealed data with them.
 func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
-	if len(p.move) > 0 {
+	switch {
+	case p.weighRisks(): // the server should not leave its port then
+		p.problems = append(p.problems, p.formatRisks())
+	case len(p.move) > 0:
 		p.failf("Port 25 still belongs to Postfix, whose settings setup does not change. Move it:\n%s", formatCommands(p.move...))
+	case p.eximHasPort:
+		p.failf("Port 25 still belongs to Exim. Move it as in %s.", eximGuide)
 	}
 	if len(p.problems) > 0 {
 		return p.explain(strings.Join(p.problems, "\n"), "Nothing was changed.")
@@ -60,10 +65,16 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	return errors.Join(junk, model, learning)
 }
 
-// explain returns the error of Apply. It has the way back if Postfix has left port 25, as nothing listens there.
+// explain returns the error of Apply. It has the way back if the mail server has left port 25, as nothing listens there.
 func (p *Plan) explain(cause, state string) error {
-	if p.isBehind && len(p.move) == 0 && p.host.TryPort(":25") == nil {
+	switch {
+	case len(p.move) > 0 || p.isPort25Taken():
+	case p.isBehind:
 		state += " Senders wait while port 25 is closed. To give it back to Postfix:\n" + formatCommands(p.postfix.listReturn(p.server.Address)...)
+	case p.sharesPort && p.postfix != nil:
+		state += " To give port 25 back to Postfix:\n" + formatCommands(p.postfix.listReturn("")...)
+	case p.host.isOwn(p.server.Address):
+		state += " Senders wait while port 25 is closed. The way back is to let your mail server listen there again."
 	}
 	return errors.New(strings.TrimSpace(cause) + "\n" + strings.TrimSpace(state))
 }
@@ -74,7 +85,7 @@ func (p *Plan) install(ctx context.Context, w *writer) ([]checked, error) {
 		return nil, fmt.Errorf("make the group %s: %w", keyGroup, err)
 	}
 	for _, f := range p.listFiles() {
-		if p.isWritten && f.name != dropInFile {
+		if p.isWritten && f.name != dropInFile && f.name != socketDropInFile {
 			continue // a lost key is not replaced: the check names it
 		}
 		if err := w.write(f, group); err != nil {

@@ -38,7 +38,8 @@ func PrepareContainer(ctx context.Context, h *Host, environ []string, retry <-ch
 	a.Operator = cmp.Or(a.Operator, "postmaster@"+a.Domains[0])
 	// No engine or DNS list is left out for not answering: it may start beside this container.
 	p := &Plan{
-		host: h, answers: a, isContainer: true, domains: a.Domains, hostname: cmp.Or(a.Hostname, "mx."+a.Domains[0]),
+		consolePort: firstConsolePort,
+		host:        h, answers: a, isContainer: true, domains: a.Domains, hostname: cmp.Or(a.Hostname, "mx."+a.Domains[0]),
 		clamd: a.Clamd, spamd: a.Spamd, dnsLists: a.listPresets(),
 	}
 	if p.stores() { // else the DKIM key and the password would change at each start

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"text/template"
@@ -63,6 +64,9 @@ func (p *Plan) listFiles() []file {
 	}
 	if !p.isContainer {
 		files = append(files, file{dropInFile, false, func() ([]byte, error) { return []byte(p.formatDropIn()), nil }})
+	}
+	if p.sharesPort {
+		files = append(files, file{socketDropInFile, false, p.formatSocketDropIn})
 	}
 	return append(files, file{ConfigFile, false, p.formatConfig})
 }
@@ -129,7 +133,7 @@ func (p *Plan) consoleAddress() string {
 	if p.answers.ACME == yes {
 		return ":443"
 	}
-	return ":8443"
+	return fmt.Sprint(":", p.consolePort)
 }
 
 func (p *Plan) consoleURL() string {
@@ -189,11 +193,11 @@ func (p *Plan) formatConfig() ([]byte, error) {
 	}
 	var out bytes.Buffer
 	err = t.Execute(&out, map[string]any{
-		"A": a, "Line": a.formatConfigLine(), "Manual": manual, "Hostname": p.hostname, "Domains": p.domains, "Server": p.server,
+		"A": a, "Line": a.formatConfigLine(), "Manual": manual, "Hostname": p.hostname, "Domains": slices.Concat(p.domains, p.subdomains), "Server": p.server,
 		"Size": min(p.server.Size, largestMessage), "Certificate": certificate, "Relay": p.relay, "IsBehind": p.isBehind,
 		"IsMicrosoft": p.server.isMicrosoft(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
 		"Engines": p.formatEngines(), "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(), "Aliases": p.listAliases(),
-		"IsContainer": p.isContainer, "ContainerMark": containerMark,
+		"IsContainer": p.isContainer, "ContainerMark": containerMark, "Listen": p.chooseMailAddress(), "RequiresTLS": p.requiresTLS, "Sources": p.listSourceAddresses(),
 		"State": stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
 	})
 	return out.Bytes(), err

@@ -33,11 +33,12 @@ import (
 const ConfigFile = configFolder + "/sluice.yaml"
 
 const (
-	configFolder = "/etc/sluice"
-	stateFolder  = "/var/lib/sluice"
-	dropInFile   = "/etc/systemd/system/sluice.service.d/setup.conf"
-	answersFile  = "/run/sluice-setup.json"
-	manual       = "/usr/share/doc/sluice/docs"
+	configFolder     = "/etc/sluice"
+	stateFolder      = "/var/lib/sluice"
+	dropInFile       = "/etc/systemd/system/sluice.service.d/setup.conf"
+	socketDropInFile = "/etc/systemd/system/sluice.socket.d/setup.conf"
+	answersFile      = "/run/sluice-setup.json"
+	manual           = "/usr/share/doc/sluice/docs"
 
 	// keyGroup may read the secrets. It cannot be called sluice: systemd makes the service's user and group under that name.
 	keyGroup = "sluice-keys"
@@ -57,6 +58,7 @@ type Host struct {
 	Roots        *x509.CertPool // nil: the CAs of the system
 	Clamd, Spamd []string       // where these usually listen
 	PostfixPort  int            // the first choice for Postfix, once it has left port 25
+	Port25       string         // where Postfix answers until then
 
 	// Run runs a program, as another user unless as is nil. It returns standard output, also with an error.
 	Run func(ctx context.Context, as *syscall.Credential, program string, args ...string) (string, error)
@@ -75,6 +77,7 @@ func ThisHost() *Host {
 		Spamd:       []string{"127.0.0.1:783"},
 		OwnResolver: "127.0.0.1:53",
 		PostfixPort: 10025,
+		Port25:      loopback(25),
 		Run:         runProgram,
 		TryPort:     tryPort,
 		MakeTLSKey:  acme.MakeRSAKey,

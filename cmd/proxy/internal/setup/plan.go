@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
@@ -24,6 +23,8 @@ import (
 type Plan struct {
 	// Learn is called by Apply with the folders of mail that the answers name. It may be nil.
 	Learn func(ctx context.Context, folders []string, out io.Writer) error
+	// Force lets Apply start Sluice although mail may be lost.
+	Force bool
 
 	host     *Host
 	resolver *dns.Resolver // while the plan is made
@@ -33,12 +34,17 @@ type Plan struct {
 	hostname    string
 	isMX        bool     // the first domain's MX leads here
 	domains     []string // those named, and the others that Postfix takes
+	subdomains  []string // that Postfix takes, as in ".example.test"
 	server      server
 	postfix     *postfix   // nil: this host has none
 	isBehind    bool       // that Postfix is the server
 	dovecot     *dovecot   // nil: nothing is added to it
 	llm         *LLMChange // nil: no flag is about a language model
 	relay       string     // where Sluice takes outgoing mail; empty: nowhere
+	consolePort int        // without ACME
+	sharesPort  bool       // Postfix keeps port 25 on loopback
+	eximHasPort bool       // the server is Exim, and has yet to leave port 25
+	requiresTLS bool       // the server takes no mail in clear text
 	clamd       string
 	spamd       string
 	dnsLists    []string
@@ -51,6 +57,7 @@ type Plan struct {
 	notes     []string
 	printed   strings.Builder // what is on the screen before the outcome
 	problems  []string        // each with its remedy; Apply does nothing while there is one
+	risks     []string        // likewise, but for Force
 }
 
 // NewPlan looks at the host and asks the open questions. It changes nothing. For Apply, the answers of the last plan count.
@@ -72,7 +79,7 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	if err := a.Check(); err != nil {
 		return nil, err
 	}
-	p := &Plan{host: h, resolver: dns.New(h.DNS), answers: a, domains: slices.Clone(a.Domains)}
+	p := &Plan{host: h, resolver: dns.New(h.DNS), answers: a, domains: slices.Clone(a.Domains), consolePort: firstConsolePort}
 	defer p.resolver.Close()
 	earlier := readAnswers(h.path(ConfigFile))
 	p.isWritten = earlier != nil && earlier.formatLine() == a.formatConfigLine()
@@ -82,6 +89,7 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	}
 	p.postfix = readPostfix(ctx, h)
 	p.findServer(ctx, exchangers)
+	p.checkTakeover(ctx)
 	p.mailFolder = p.findMailFolder()
 	p.clamd = p.findEngine(ctx, "clamd", a.Clamd, h.Clamd)
 	p.spamd = p.findEngine(ctx, "spamd", a.Spamd, h.Spamd)
@@ -198,6 +206,9 @@ func (p *Plan) findServer(ctx context.Context, exchangers []*net.MX) {
 		p.planPostfix(ctx)
 	case a.Server != "":
 		p.planServer(ctx, a.Server)
+		if p.host.isOwn(a.Server) && isExim(p.host.findProgram(ctx, a.Server)) {
+			p.planExim()
+		}
 	case !p.isMX && len(others) > 0:
 		a.Server = net.JoinHostPort(others[0], "25") // for the next run, when the MX leads here
 		p.planServer(ctx, a.Server)
@@ -224,23 +235,28 @@ func (p *Plan) findHostname(ctx context.Context, own []string) {
 	}
 }
 
+// writtenPort finds the port of Postfix in the file that setup has written.
+var writtenPort = regexp.MustCompile(`(?m)^    servers: \[\{address: "127\.0\.0\.1:(\d{1,5})"`)
+
 func (p *Plan) planPostfix(ctx context.Context) {
 	port := p.postfix.choosePort(p.host)
+	text, _ := os.ReadFile(p.host.path(ConfigFile))                   // then it is not written
+	if m := writtenPort.FindSubmatch(text); m != nil && p.isWritten { // a mail stack may have restored master.cf
+		port, _ = strconv.Atoi(string(m[1]))
+	}
 	p.relay = loopback(port + 1)
 	// Sluice takes port 25 for all of them, and refuses a domain that it does not know.
-	p.domains = appendNew(p.domains, p.postfix.domains...)
-	if len(p.postfix.unlisted) > 0 {
-		p.notef("Postfix has a table in %s that cannot be listed. Name each of its domains after \"sluice setup\": mail for others will be rejected, in shadow mode too.",
-			strings.Join(p.postfix.unlisted, " and "))
-	}
-	p.notef("Programs that send to other domains through port 25 of this host have to use %s or port 587 instead.", loopback(port))
-	if p.postfix.findService(strconv.Itoa(port)) != nil {
+	p.domains, p.subdomains = appendNew(p.domains, p.postfix.domains...), p.postfix.subdomains
+	if p.postfix.findService(port) != nil {
 		p.planServer(ctx, loopback(port))
-		return
+	} else {
+		p.server = server{Address: loopback(port), TLS: "none", Identity: xclient}
+		p.server.Size, _ = strconv.ParseInt(p.postfix.readIncoming("message_size_limit"), 10, 64)
+		p.move = []string{p.postfix.findReceiver().formatCopy(p.server.Address, trustSluice)}
 	}
-	p.server = server{Address: loopback(port), TLS: "none", Identity: xclient}
-	p.server.Size, _ = strconv.ParseInt(p.postfix.settings["message_size_limit"], 10, 64)
-	p.move = p.postfix.listMove(p.server.Address)
+	if !p.isWritten {
+		p.surveyPostfix(ctx)
+	}
 }
 
 func (p *Plan) planServer(ctx context.Context, address string) {
@@ -420,41 +436,3 @@ func (p *Plan) checkFiles() {
 }
 
 func (p *Plan) stores() bool { return p.answers.Store != storeNothing }
-
-var listeningProgram = regexp.MustCompile(`\(\("([^"]+)"`)
-
-// checkPorts looks for programs that have one of Sluice's ports.
-func (p *Plan) checkPorts(ctx context.Context) {
-	if _, err := p.host.Run(ctx, nil, "systemctl", "is-active", "--quiet", "sluice.socket"); err == nil {
-		return // they are its own
-	}
-	addresses := []string{":25", adminAddress, p.relay, p.consoleAddress()}
-	if p.answers.ACME == yes {
-		addresses = append(addresses, ":80")
-	}
-	for _, address := range addresses {
-		if !errors.Is(p.host.TryPort(address), syscall.EADDRINUSE) {
-			continue
-		}
-		_, port, _ := net.SplitHostPort(address)
-		program := "another program"
-		out, _ := p.host.Run(ctx, nil, "ss", "-Hltnp", "sport = :"+port) // only for the name
-		if m := listeningProgram.FindStringSubmatch(out); m != nil {
-			program = m[1]
-		}
-		isPostfix := port == "25" && p.postfix != nil && (program == "master" || program == "smtpd" || program == "postscreen" ||
-			program == "another program" && p.postfix.findService("smtp", "25") != nil)
-		switch {
-		case isPostfix && p.isBehind:
-			p.move = p.postfix.listMove(p.server.Address)
-		case isPostfix:
-			p.move = []string{p.postfix.formatLeave(), "systemctl restart postfix"}
-		case port == "80" || port == "443":
-			p.failf("Port %s is taken by %s, and ACME needs it. Stop that, or name a certificate with --acme=no --tls-cert FILE --tls-key FILE.", port, program)
-		case port == "25":
-			p.failf("Port 25 is taken by %s. Stop it; or, if it is your mail server, move it to %s and add --server %[2]s.", program, loopback(p.host.PostfixPort))
-		default:
-			p.failf("Port %s is taken by %s. Stop it, or give it another port.", port, program)
-		}
-	}
-}

@@ -2,11 +2,9 @@ package setup
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"sluice/internal/mail/dnsname"
@@ -14,13 +12,14 @@ import (
 
 // A postfix is what the Postfix of this host says of itself.
 type postfix struct {
-	settings map[string]string
-	services [][]string // the lines of master.cf, in words
+	settings map[string]string // a service's own as in "smtp/inet/content_filter"
+	services []service
 
-	domains  []string // for which it takes mail
-	local    []string // those that system users have, also localhost
-	origin   string   // completes a name without a domain; "": unknown
-	unlisted []string // settings with a table of domains that cannot be listed, such as one in SQL
+	domains    []string // for which it takes mail
+	subdomains []string // likewise, as in ".example.test"
+	local      []string // those that system users have, also localhost
+	origin     string   // completes a name without a domain; "": unknown
+	unlisted   []string // settings with a table of domains that cannot be listed, such as one in SQL
 
 	mailboxes, aliases int
 	forwarders         []string // aliases and system users whose mail goes on to other domains
@@ -33,20 +32,19 @@ var domainSettings = []string{"mydestination", "virtual_mailbox_domains", "virtu
 
 // readPostfix returns nil if this host has no Postfix with a configuration.
 func readPostfix(ctx context.Context, h *Host) *postfix {
-	names := strings.Fields("-x myhostname myorigin append_at_myorigin recipient_delimiter message_size_limit relayhost home_mailbox virtual_mailbox_base virtual_mailbox_maps virtual_alias_maps " +
-		"alias_maps master_service_disable local_transport virtual_transport mailbox_transport mailbox_command mailbox_command_maps")
-	out, err := h.Run(ctx, nil, "postconf", append(names, domainSettings...)...)
+	out, err := h.Run(ctx, nil, "postconf", "-x")
 	if err != nil {
 		return nil
 	}
 	p := &postfix{settings: map[string]string{}}
-	for line := range strings.Lines(out) {
+	options, _ := h.Run(ctx, nil, "postconf", "-Px") // without them, main.cf counts
+	for line := range strings.Lines(out + options) {
 		name, value, _ := strings.Cut(line, "=")
 		p.settings[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
 	out, _ = h.Run(ctx, nil, "postconf", "-M") // without it the usual service is proposed
 	for line := range strings.Lines(out) {
-		if words := strings.Fields(line); len(words) >= 8 && words[1] == "inet" {
+		if words := strings.Fields(line); len(words) > programColumn {
 			p.services = append(p.services, words)
 		}
 	}
@@ -57,11 +55,20 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 		if !whole {
 			p.unlisted = append(p.unlisted, name)
 		}
+		hasSubdomains := name == "relay_domains" && slices.Contains(splitList(p.settings["parent_domain_matches_subdomains"]), name)
 		for _, r := range rows {
 			if name == "mydestination" {
 				p.local = append(p.local, dnsname.Fold(r.key))
 			}
-			if domain, err := parseDomain(r.key); err == nil && !strings.HasPrefix(domain, "localhost.") && !seen[domain] {
+			parent, isPattern := strings.CutPrefix(r.key, ".")
+			domain, err := parseDomain(parent)
+			if err != nil || strings.HasPrefix(domain, "localhost.") {
+				continue
+			}
+			if isPattern || hasSubdomains {
+				p.subdomains = appendNew(p.subdomains, "."+domain)
+			}
+			if !isPattern && !seen[domain] {
 				p.domains, seen[domain] = append(p.domains, domain), true
 			}
 		}
@@ -110,17 +117,30 @@ func (p *postfix) readOrigin(h *Host) string {
 	return dnsname.Fold(strings.TrimSpace(origin))
 }
 
-var (
-	targetDomain = regexp.MustCompile(`@([^\s,>"@]+\.[^\s,>"@]+)`)
-	inBraces     = regexp.MustCompile(`\{.*\}`)
-)
+var targetDomain = regexp.MustCompile(`@([^\s,>"@]+\.[^\s,>"@]+)`)
+
+// splitList returns the items of a setting. Commas and blanks separate them, except between braces.
+func splitList(value string) (items []string) {
+	depth, start := 0, 0
+	for i, c := range value {
+		switch {
+		case c == '{':
+			depth++
+		case c == '}':
+			depth--
+		case depth <= 0 && strings.ContainsRune(", \t\r\n", c):
+			items, start = append(items, value[start:i]), i+1
+		}
+	}
+	return slices.DeleteFunc(append(items, value[start:]), func(item string) bool { return item == "" })
+}
 
 type row struct{ key, value string }
 
 // listTables returns the entries of a setting that has names, files and tables, and whether these are all.
 func (p *postfix) listTables(ctx context.Context, h *Host, setting string) (rows []row, whole bool) {
 	whole = true
-	for item := range strings.FieldsSeq(strings.ReplaceAll(inBraces.ReplaceAllString(p.settings[setting], ""), ",", " ")) {
+	for _, item := range splitList(p.settings[setting]) {
 		item = strings.TrimPrefix(item, "proxy:")
 		kind, _, isTable := strings.Cut(item, ":")
 		var err error
@@ -136,7 +156,7 @@ func (p *postfix) listTables(ctx context.Context, h *Host, setting string) (rows
 			}
 		case !isTable:
 			rows = append(rows, row{key: item})
-		case slices.Contains([]string{"hash", "btree", "lmdb", "cdb", "texthash"}, kind):
+		case slices.Contains([]string{"hash", "btree", "lmdb", "cdb", "texthash", "inline"}, kind):
 			program, text := "postmap", ""
 			if setting == "alias_maps" {
 				program = "postalias"
@@ -152,67 +172,4 @@ func (p *postfix) listTables(ctx context.Context, h *Host, setting string) (rows
 		whole = whole && err == nil
 	}
 	return rows, whole
-}
-
-// findService returns the line of master.cf that listens at one of these ports, or nil.
-func (p *postfix) findService(ports ...string) []string {
-	for _, words := range p.services {
-		if slices.Contains(ports, findPort(words)) {
-			return words
-		}
-	}
-	return nil
-}
-
-func findPort(service []string) string { return service[0][strings.LastIndexByte(service[0], ':')+1:] }
-
-const trustSluice = "smtpd_authorized_xclient_hosts=127.0.0.1"
-
-// choosePort returns the port at which Postfix takes mail from Sluice. The next one is for mail from Postfix. The first
-// choice often belongs to a content filter, which hands mail back there without any check of recipients.
-func (p *postfix) choosePort(h *Host) int {
-	port := h.PostfixPort
-	for ; port < h.PostfixPort+100; port += 10 {
-		service := p.findService(strconv.Itoa(port))
-		switch {
-		case p.findService(strconv.Itoa(port+1)) != nil:
-		case service == nil && h.TryPort(loopback(port)) == nil, len(service) == 8, slices.Contains(service, trustSluice):
-			return port
-		}
-	}
-	return port
-}
-
-func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
-
-func (p *postfix) listDisabled() []string {
-	return strings.Fields(strings.ReplaceAll(p.settings["master_service_disable"], ",", " "))
-}
-
-// listClosed returns the services that are off for other reasons, and those of port 25.
-func (p *postfix) listClosed() (others, port25 []string) {
-	port25 = []string{"smtp/inet"}
-	for _, words := range p.services {
-		if port := findPort(words); port == "smtp" || port == "25" {
-			port25 = appendNew(port25, words[0]+"/inet")
-		}
-	}
-	return slices.DeleteFunc(p.listDisabled(), func(s string) bool { return slices.Contains(port25, s) }), port25
-}
-
-// formatClose returns the command that turns services off, and keeps their lines in master.cf.
-func formatClose(services []string) string {
-	return "postconf -e " + quoteWord("master_service_disable="+strings.Join(services, ","))
-}
-
-func (p *postfix) formatLeave() string { return formatClose(slices.Concat(p.listClosed())) }
-
-// listMove returns the commands that move Postfix from port 25 to address, with the options that it has there.
-func (p *postfix) listMove(address string) []string {
-	service := strings.Fields("smtp inet n - n - - smtpd")
-	if old := p.findService("smtp", "25"); old != nil && old[7] == "smtpd" {
-		service = old
-	}
-	line := fmt.Sprintf("%s/inet=%[1]s %s -o %s", address, strings.Join(service[1:], " "), trustSluice)
-	return []string{"postconf -Me " + quoteWord(line), p.formatLeave(), "systemctl restart postfix"}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -32,10 +33,15 @@ func (p *Plan) Propose(out io.Writer) error {
 		}
 		return nil
 	}
+	isRisky := p.weighRisks()
 	p.printFindings(out)
 	if len(p.problems) > 0 {
 		_ = os.Remove(p.host.path(answersFile)) // else --apply would take an older plan for this one
-		return errors.New(strings.Join(p.problems, "\n") + "\nNothing was changed. Your answers were:\n" + strings.TrimRight(formatCommands(p.answers.formatCommand()), "\n"))
+		return p.refuse(strings.Join(p.problems, "\n"))
+	}
+	next := p.answers.note(p.host)
+	if isRisky {
+		return p.refuse(p.formatRisks())
 	}
 	fmt.Fprint(out, "\nNothing was changed. --apply makes these files, and starts Sluice in shadow mode, where no verdict rejects mail:\n")
 	for _, f := range p.listFiles() {
@@ -55,12 +61,22 @@ func (p *Plan) Propose(out io.Writer) error {
 	if p.llm != nil && p.llm.isOn() {
 		fmt.Fprintf(out, "\n%s\nAfter the start, --apply tests it with %d made-up messages, and turns it on only if it passes.\n", p.llm.describe(), len(llmtrial.Examples()))
 	}
-	next := p.answers.note(p.host)
+	if p.Force {
+		next += " --force"
+	}
+	if p.eximHasPort {
+		fmt.Fprintf(out, "\nExim has to leave port 25 first, as in %s. Senders try again while it is closed.\n", eximGuide)
+	}
 	if len(p.move) > 0 {
 		fmt.Fprintf(out, "\nPostfix has to leave port 25 first. Senders try again while it is closed. As root:\n%s", formatCommands(p.move...))
 	}
 	fmt.Fprintf(out, "\nTo go on, as root:\n%s", formatCommands(next))
 	return nil
+}
+
+// refuse returns the error of a plan that cannot be applied.
+func (p *Plan) refuse(cause string) error {
+	return errors.New(cause + "\nNothing was changed. Your answers were:\n" + strings.TrimRight(formatCommands(p.answers.formatCommand()), "\n"))
 }
 
 // note keeps the answers for Apply if it can, and returns the command that applies them.
@@ -107,7 +123,7 @@ func (p *Plan) printFindings(out io.Writer) {
 	}
 	learn, _ := p.FoldersToLearn()
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "\nhost name\t%s\ndomains\t%s\nmail server\t%s\n", cmp.Or(p.hostname, "none found"), strings.Join(p.domains, ", "), cmp.Or(strings.Join(behind, ", "), "none found"))
+	fmt.Fprintf(w, "\nhost name\t%s\ndomains\t%s\nmail server\t%s\n", cmp.Or(p.hostname, "none found"), strings.Join(slices.Concat(p.domains, p.subdomains), ", "), cmp.Or(strings.Join(behind, ", "), "none found"))
 	if p.isBehind {
 		fmt.Fprintf(w, "its files\t%d virtual mailboxes, %d aliases; Postfix still checks recipients\n", p.postfix.mailboxes, p.postfix.aliases)
 		taken := fmt.Sprintf("%d addresses count as one person's; those for several, root, programs or other domains do not", len(p.listAliases()))

@@ -32,6 +32,10 @@ type server struct {
 	Identity string // as the route's key
 	Size     int64  // 0: it names no limit
 
+	Source      string // the route's source_address, or ""
+	Connections int    // its max_connections; 0: the default
+
+	isExim        bool // and on this host
 	offersXClient bool
 	fault         string // what is wrong with a CA's certificate, and the remedy
 }
@@ -60,6 +64,7 @@ func (s *server) admission() string {
 const probeWait = 15 * time.Second
 
 // errSilent means that a server may wait for a PROXY header: it has said nothing, or given up with 421 4.3.x, as Postfix does.
+// Exim greets, and then refuses each command with 503.
 var errSilent = errors.New("no greeting")
 
 // probeServer connects to a server to learn which settings a route to it needs. An empty identity is found out, too.
@@ -121,6 +126,9 @@ func (s *server) greet(ctx context.Context, roots *x509.CertPool, ip netip.Addr,
 	}
 	if err == nil {
 		err = c.Hello(hostname)
+	}
+	if reply, hasReplied := errors.AsType[*textproto.Error](err); hasReplied && reply.Code == 503 {
+		return fmt.Errorf("%w: %q", errSilent, err.Error())
 	}
 	if err != nil {
 		return fmt.Errorf("no greeting: %q", err.Error())

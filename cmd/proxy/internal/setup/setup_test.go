@@ -264,6 +264,9 @@ func (h *fakeHost) installPostfix(more string) {
 	h.outputs["postconf -x"] = "myhostname = mx.y.test\nmyorigin = mx.y.test\nmessage_size_limit = 10240000\nmydestination = mx.y.test, localhost.y.test, localhost\n" +
 		"virtual_mailbox_domains = y.test, proxy:mysql:/etc/postfix/d.cf\nvirtual_alias_domains = hash:/v\nvirtual_alias_maps = hash:/v\n"
 	h.outputs["postconf -M"] = "smtp       inet  n       -       y       -       -       smtpd -o content_filter=scan\n" + more
+	if strings.Contains(more, trustSluice) {
+		h.outputs["postconf -x"] += "master_service_disable = smtp/inet\n"
+	}
 	h.outputs["postmap -s hash:/v"] = "other.test\tOK\ninfo@y.test\tann@y.test\npat@y.test\tann@y.test, pat@far.test\n"
 }
 
@@ -287,7 +290,7 @@ func TestPlanForPostfix(t *testing.T) {
 	wantWords(t, h.snapshot()[ConfigFile], `"bob@mx.y.test": {thresholds: {quarantine: 6}}`, `"pat@y.test"`)
 	wantWords(t, h.snapshot()[ConfigFile], "\n  rules: {outgoing.sender: {off: true}}", "- other.test\n")
 	for _, line := range h.ran {
-		if strings.HasPrefix(line, "postconf") && line != "postconf -M" && !strings.HasPrefix(line, "postconf -x ") {
+		if strings.HasPrefix(line, "postconf") && !slices.Contains([]string{"postconf -M", "postconf -x", "postconf -Px"}, line) {
 			t.Errorf("it ran %s", line)
 		}
 	}
@@ -298,9 +301,10 @@ func TestFailuresNameCauseAndRemedyAndLeaveNothing(t *testing.T) {
 		spoil func(*fakeHost, *Answers)
 		want  []string
 	}{
-		"port 25": {func(h *fakeHost, _ *Answers) {
+		"port 25": {func(h *fakeHost, a *Answers) {
+			a.Server, a.ClearText = h.startFar(&smtptest.Server{}), yes
 			h.taken, h.outputs["ss"] = []string{":25"}, `LISTEN 0 20 127.0.0.1:25 0.0.0.0:* users:(("exim4",pid=7,fd=4))`
-		}, []string{"Port 25 is taken by exim4", "Stop it"}},
+		}, []string{"Port 25 is taken by exim4", "Stop it", "mail-servers/exim.md"}},
 		"Postfix on port 25": {func(h *fakeHost, a *Answers) { h.installPostfix(""); a.Server = "" }, []string{"still belongs to Postfix", "master_service_disable=smtp/inet"}},
 		"port 80":            {func(h *fakeHost, a *Answers) { h.taken, a.ACME = []string{":80"}, yes }, []string{"Port 80 is taken", "--acme=no"}},
 		"certbot": {func(h *fakeHost, a *Answers) {

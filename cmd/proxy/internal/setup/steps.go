@@ -120,23 +120,9 @@ func (p *Plan) sortChecks(found []checked) (urgent string, notes []string, publi
 	return urgent, notes, publish
 }
 
-func (p *Plan) relayhost() string { return "[127.0.0.1]" + strings.TrimPrefix(p.relay, "127.0.0.1") }
-
-// mayRelay reports whether the Postfix behind Sluice has no other smart host.
-func (p *Plan) mayRelay() bool {
-	return p.isBehind && (p.postfix.settings["relayhost"] == "" || p.postfix.settings["relayhost"] == p.relayhost())
-}
-
 // formatSteps returns the three things to do next.
 func (p *Plan) formatSteps(hasRecords bool, link string) string {
-	send := "Postfix keeps its relayhost, so its mail is not signed:\n   see " + manual + "/outgoing.md.\n"
-	if p.mayRelay() {
-		send = "Let Postfix send through Sluice, which signs its mail:\n" +
-			formatCommands(`[ -n "$(postconf -h relayhost)" ] || postconf -e `+quoteWord("relayhost="+p.relayhost()), "postfix reload")
-	} else if !p.isBehind {
-		send = fmt.Sprintf("To have outgoing mail signed, give your server the\n   smart host %s%s, with STARTTLS, the user \"server\"\n   and the password in %s.\n",
-			p.hostname, p.relay, relayPassword)
-	}
+	send := p.formatSending()
 	if hasRecords {
 		send = "Publish the records. " + send
 	}
@@ -161,7 +147,7 @@ func (p *Plan) formatLater() (text string) {
 	}
 	text += "\nWhen the verdicts look right, " + protect + ":\n" + formatCommands("sed -i 's/shadow: true/shadow: false/' "+ConfigFile, "sluice reload")
 	back := []string{"systemctl disable --now " + strings.Join(p.listUnits(), " ")}
-	if p.mayRelay() {
+	if p.isBehind && p.findRelayObstacle() == "" {
 		back = append(back, formatUnsetRelayhost(p.relayhost()))
 	}
 	if p.isBehind {

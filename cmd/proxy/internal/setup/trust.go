@@ -98,10 +98,10 @@ func checkRelaying(ctx context.Context, servers *upstream.Servers, settings *ups
 }
 
 // offerRecipient returns the reply of the route's one server to a recipient. A refusal uses up one of tries, except at a
-// provider, which runs no fail2ban. The error is a *wire.ReplyError, or that of markTry.
+// provider, which runs no fail2ban, or if tries is nil. The error is a *wire.ReplyError, or that of markTry.
 func offerRecipient(ctx context.Context, servers *upstream.Servers, settings *upstream.Settings, rt *policy.Route, to wire.Path, tries []int) (_ wire.Reply, err error) {
 	mark := ""
-	if server := rt.Servers[0].Address; hosted.Find(server, rt.TLSName) == hosted.None {
+	if server := rt.Servers[0].Address; tries != nil && hosted.Find(server, rt.TLSName) == hosted.None {
 		// A read-only container can write only to the second folder.
 		if mark, err = markTry(server, tries, time.Now(), os.TempDir(), "/dev/shm"); err != nil {
 			return wire.Reply{}, err

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-const redirectFirst = "# first point the MX at your server again, and remove its smart host"
+const redirectFirst = "# first point the MX at your server again, and remove its smart host; a server on this host takes port 25 back afterwards"
 
 // PrintWayBack prints the commands that take Sluice out of the mail flow, as far as it is still in it. They follow from
 // what Postfix says now, so they also fit a host that was set up by hand. The configuration need not be valid.
@@ -62,15 +62,14 @@ func (p *postfix) listUndo(configuration string) (commands []string) {
 	if m := loopbackPort.FindStringSubmatch(relayhost); m != nil && isNamed(m[1]) {
 		commands = append(commands, formatUnsetRelayhost(relayhost))
 	}
-	at := slices.IndexFunc(p.services, func(words []string) bool {
-		return loopbackPort.MatchString(words[0]) && findPort(words) != "25" && (slices.Contains(words, trustSluice) || isNamed(words[0]))
+	moved := p.selectServices(func(s service) bool {
+		return s.isOnLoopback() && !s.hasPort(25) && (slices.Contains(s, trustSluice) || isNamed(s[nameColumn]))
 	})
-	others, _ := p.listClosed()
 	switch {
-	case at >= 0:
-		return append(commands, p.listReturn(p.services[at][0])...)
-	case configuration != "" && len(others) < len(p.listDisabled()):
-		return append(commands, p.formatOpen(), "systemctl restart postfix")
+	case len(moved) > 0:
+		return append(commands, p.listReturn(moved[0][nameColumn])...)
+	case len(p.listOthersDisabled()) < len(p.listDisabled()) && (configuration != "" || len(p.listAdded("")) > 0):
+		return append(commands, p.listReturn("")...)
 	case len(commands) > 0:
 		return append(commands, "postfix reload")
 	}
@@ -84,17 +83,25 @@ func formatUnsetRelayhost(ours string) string {
 
 // formatOpen returns the command that turns the services of port 25 on again.
 func (p *postfix) formatOpen() string {
-	if others, _ := p.listClosed(); len(others) > 0 {
+	if others := p.listOthersDisabled(); len(others) > 0 {
 		return formatClose(others)
 	}
 	return "postconf -X master_service_disable"
 }
 
-// listReturn returns the commands that move Postfix from address to port 25.
+// listAdded returns the services that Postfix has only because of Sluice, which reaches it at address.
+func (p *postfix) listAdded(address string) []service {
+	return p.selectServices(func(s service) bool { return s[nameColumn] == address || slices.Contains(s, loopbackMark) })
+}
+
+// listReturn returns the commands that move Postfix from address, which may be empty, to port 25.
 func (p *postfix) listReturn(address string) []string {
-	commands := []string{p.formatOpen()}
-	if moved := p.findService(findPort([]string{address})); moved != nil && p.findService("smtp", "25") == nil { // its line was commented out
-		commands = append(commands, "postconf -Me "+quoteWord("smtp/inet=smtp "+strings.Join(moved[1:8], " ")))
+	commands, added := []string{p.formatOpen()}, p.listAdded(address)
+	if len(added) > 0 && len(p.listPublic()) == 0 { // its line was commented out
+		commands = append(commands, "postconf -Me "+quoteWord("smtp/inet=smtp "+strings.Join(added[0][typeColumn:programColumn+1], " ")))
 	}
-	return append(commands, "postconf -MX "+quoteWord(address+"/inet"), "systemctl restart postfix")
+	for _, s := range added {
+		commands = append(commands, "postconf -MX "+quoteWord(s.key()))
+	}
+	return append(commands, "systemctl restart postfix")
 }

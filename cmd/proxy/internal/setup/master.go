@@ -1,0 +1,166 @@
+package setup
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A service is a line of Postfix's master.cf, in words: its name, its type, five columns, the program and its options.
+type service []string
+
+// The places of a service's words.
+const (
+	nameColumn, typeColumn, unprivilegedColumn = 0, 1, 3
+	programColumn                              = 7
+)
+
+// Options by which setup's own services are known.
+const (
+	trustSluice  = "smtpd_authorized_xclient_hosts=127.0.0.1"
+	loopbackMark = "syslog_name=postfix/loopback"
+)
+
+// key returns the name by which postconf knows the service.
+func (s service) key() string { return s[nameColumn] + "/" + s[typeColumn] }
+
+// splitAddress returns where a service listens. An empty host stands for inet_interfaces.
+func (s service) splitAddress() (host, port string) {
+	if s[typeColumn] != "inet" {
+		return "", ""
+	}
+	colon := strings.LastIndexByte(s[nameColumn], ':')
+	host, port = strings.Trim(s[nameColumn][:colon+1], ":"), s[nameColumn][colon+1:]
+	if port == "smtp" {
+		port = "25"
+	}
+	return strings.Trim(host, "[]"), port
+}
+
+func (s service) isOnLoopback() bool {
+	host, _ := s.splitAddress()
+	return isLoopback(host)
+}
+
+func (s service) hasPort(port int) bool {
+	_, own := s.splitAddress()
+	return own == strconv.Itoa(port)
+}
+
+// formatCopy returns the command that makes a service like s at another address, with one more option.
+func (s service) formatCopy(address, option string) string {
+	return "postconf -Me " + quoteWord(fmt.Sprintf("%s/inet=%[1]s inet n %s -o %s", address, strings.Join(s[unprivilegedColumn:], " "), option))
+}
+
+func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
+
+// selectServices returns the lines of master.cf that pass a test, also those that are turned off.
+func (p *postfix) selectServices(test func(service) bool) []service {
+	return slices.DeleteFunc(slices.Clone(p.services), func(s service) bool { return !test(s) })
+}
+
+// findService returns the first service at a port, or nil.
+func (p *postfix) findService(port int) service {
+	for _, s := range p.services {
+		if s.hasPort(port) {
+			return s
+		}
+	}
+	return nil
+}
+
+func (p *postfix) listDisabled() []string { return splitList(p.settings["master_service_disable"]) }
+
+func (p *postfix) isEnabled(s service) bool {
+	return !slices.Contains(p.listDisabled(), s.key()) && !slices.Contains(p.listDisabled(), s[nameColumn]+".inet")
+}
+
+// listPublic returns the services at port 25 that are not for loopback alone.
+func (p *postfix) listPublic() []service {
+	return p.selectServices(func(s service) bool { return s.hasPort(25) && !s.isOnLoopback() })
+}
+
+// hasPublicPort reports whether Postfix takes the public port 25 when it starts.
+func (p *postfix) hasPublicPort() bool { return slices.ContainsFunc(p.listPublic(), p.isEnabled) }
+
+// hasLoopbackPort reports whether Postfix has a service of its own for port 25 at a loopback address.
+func (p *postfix) hasLoopbackPort(address string) bool {
+	return slices.ContainsFunc(p.services, func(s service) bool {
+		host, _ := s.splitAddress()
+		return s.hasPort(25) && p.isEnabled(s) && (host == address || host == "localhost")
+	})
+}
+
+// usualService stands in if master.cf has no line for port 25.
+var usualService = service(strings.Fields("smtp inet n - n - - smtpd"))
+
+// findFront returns the service that answers at the public port 25.
+func (p *postfix) findFront() service { return append(p.listPublic(), usualService)[0] }
+
+// findReceiver returns the smtpd that takes the mail of the public port 25, also from postscreen.
+func (p *postfix) findReceiver() service {
+	front := p.findFront()
+	if front[programColumn] == "smtpd" {
+		return front
+	}
+	name := cmp.Or(p.readOption(front, "smtpd_service_name"), "smtpd") + "/pass"
+	return append(p.selectServices(func(s service) bool { return s.key() == name }), usualService)[0]
+}
+
+// readOption returns a setting as a service has it.
+func (p *postfix) readOption(s service, name string) string {
+	if value, isOwn := p.settings[s.key()+"/"+name]; isOwn {
+		return value
+	}
+	return p.settings[name]
+}
+
+// readIncoming returns a setting as it applies to the mail of the public port 25.
+func (p *postfix) readIncoming(name string) string { return p.readOption(p.findReceiver(), name) }
+
+// choosePort returns the port at which Postfix takes mail from Sluice. The next one is for mail from Postfix. The first
+// choice often belongs to a content filter, which hands mail back there without any check of recipients.
+func (p *postfix) choosePort(h *Host) int {
+	port := h.PostfixPort
+	for ; port < h.PostfixPort+100; port += 10 {
+		s := p.findService(port)
+		isFree := s == nil && h.TryPort(loopback(port)) == nil && h.TryPort(loopback(port+1)) == nil
+		isMovedByHand := len(s) == programColumn+1 && !p.hasPublicPort()
+		if p.findService(port+1) == nil && (isFree || isMovedByHand || slices.Contains(s, trustSluice)) {
+			break
+		}
+	}
+	return port
+}
+
+// listOthersDisabled returns the services that are off, but for those of port 25.
+func (p *postfix) listOthersDisabled() []string {
+	return slices.DeleteFunc(p.listDisabled(), func(key string) bool {
+		name, kind, _ := strings.Cut(key, "/")
+		return service{name, kind}.hasPort(25)
+	})
+}
+
+// formatClose returns the command that turns services off, and keeps their lines in master.cf.
+func formatClose(services []string) string {
+	return "postconf -e " + quoteWord("master_service_disable="+strings.Join(services, ","))
+}
+
+// listLeave returns the commands by which Postfix leaves port 25, except at the loopback addresses in kept.
+func (p *postfix) listLeave(kept []string) (commands []string) {
+	for _, address := range kept {
+		if !p.hasLoopbackPort(address) {
+			commands = append(commands, p.findReceiver().formatCopy(net.JoinHostPort(address, "25"), loopbackMark))
+		}
+	}
+	closed := append(p.listOthersDisabled(), usualService.key())
+	for _, s := range p.services {
+		if s.hasPort(25) && (len(kept) == 0 || !s.isOnLoopback()) {
+			closed = appendNew(closed, s.key())
+		}
+	}
+	return append(commands, formatClose(closed), "systemctl restart postfix")
+}

@@ -1,0 +1,132 @@
+package setup
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"sluice/internal/testkit/smtptest"
+)
+
+// The common kinds of host are in deploy's TestMove, with real Postfix.
+func TestPlanSaysWhatChanges(t *testing.T) {
+	for name, c := range map[string]struct {
+		settings, services string
+		want, never        string
+	}{
+		"a balancer":             {"smtp/inet/postscreen_upstream_proxy_protocol = haproxy", "", "--force", "postconf"},
+		"client certificates":    {"smtpd_tls_req_ccert = yes", "", "--force", "postconf"},
+		"TLS at port 25 only":    {"smtp/inet/smtpd_tls_security_level = encrypt", "", "requires TLS", "--force"},
+		"TLS but for port 25":    {"smtpd_tls_security_level = encrypt\nsmtp/inet/smtpd_tls_security_level = may", "", "tls: none", "requires TLS"},
+		"TLS in a class":         {"smtpd_restriction_classes = safe\nsafe = reject_plaintext_session", "", "tls: may", "requires TLS"},
+		"TLS on trial":           {"smtpd_sender_restrictions = warn_if_reject reject_plaintext_session", "", "tls: none", "requires TLS"},
+		"only loopback relays":   {"mynetworks = 127.0.0.0/8 [::ffff:127.0.0.0]/104 [::1]/128", "", "'[::1]:25/inet=", "mynetworks"},
+		"a table of networks":    {"mynetworks = cidr:/n", "2525 inet n - y - - smtpd", "'2526/inet=", "'2525/inet="},
+		"a pattern":              {"relay_domains = .a.test b.test", "", "b.test, .a.test\n", ".b.test"},
+		"own loopback service":   {"", "localhost:smtp inet n - y - - smtpd", "disable=smtp/inet'", loopbackMark},
+		"a second address":       {"", "192.0.2.9:25 inet n - y - - smtpd -o smtpd_milters=m", "no longer apply: smtpd -o smtpd_milters=m", "disable=smtp/inet'"},
+		"a filter's return port": {"", "127.0.0.1:10025 inet n - y - - smtpd", "127.0.0.1:10035", "127.0.0.1:10025"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHost(t)
+			h.installPostfix(c.services)
+			h.outputs["postconf -Px"] = c.settings
+			out, err := h.setup(Answers{Domains: []string{"y.test"}}, false, "")
+			out += fmt.Sprint(err)
+			if wantWords(t, out, c.want); strings.Contains(out, c.never) {
+				t.Errorf("%q is in:\n%s", c.never, out)
+			}
+		})
+	}
+}
+
+// movePostfix gives the host a Postfix that has left port 25 by the commands of 0.8.0, for the port of a server.
+func (h *fakeHost) movePostfix(server string) {
+	h.PostfixPort = int(netip.MustParseAddrPort(server).Port())
+	h.installPostfix(server + " inet n - y - - smtpd -o " + trustSluice + "\n")
+	h.taken = nil
+}
+
+func TestRefusingServerStopsApplyUnlessForced(t *testing.T) {
+	h := newHost(t)
+	h.movePostfix(h.startServer(&smtptest.Server{Extensions: []string{"XCLIENT ADDR NAME"}, Hook: func(c smtptest.Command) (a smtptest.Answer) {
+		if c.Verb == "RCPT" {
+			a.Reply = "554 5.7.1 Go away"
+		}
+		return a
+	}}))
+	a, before := Answers{Domains: []string{"y.test"}}, h.snapshot()
+	for range mostRefusals + 1 {
+		_, err := h.setup(a, true, "")
+		wantWords(t, fmt.Sprint(err), "Go away", "--force", "postconf -X master_service_disable")
+	}
+	h.wantUnchanged(before)
+	p, err := NewPlan(t.Context(), &h.Host, a, true, strings.NewReader(""), io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p.Force = true; p.Apply(t.Context(), io.Discard) != nil {
+		t.Error("the flag has no effect")
+	}
+	wantWords(t, h.readReport(), "Go away")
+}
+
+func TestLocalServerThatTrustsSluiceStopsThePlan(t *testing.T) {
+	h := newHost(t)
+	_, err := h.setup(Answers{Domains: []string{"y.test"}, Server: h.startServer(&smtptest.Server{})}, false, "")
+	wantWords(t, fmt.Sprint(err), "would relay for Sluice", "--force")
+}
+
+func TestHostThatIsSetUpKeepsItsPorts(t *testing.T) {
+	h := newHost(t)
+	h.movePostfix(h.server)
+	h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
+	before := h.snapshot()
+	h.installPostfix("127.0.0.1:25 inet n - y - - smtpd\n") // a mail stack has restored its files
+	h.outputs["systemctl is-active"], h.PostfixPort = "", 10025
+	_, err := h.setup(Answers{}, true, "")
+	wantWords(t, fmt.Sprint(err), h.server+"/inet=", "disable=smtp/inet,127.0.0.1:25/inet")
+	if h.wantUnchanged(before); h.has(socketDropInFile) || strings.Contains(fmt.Sprint(err), loopbackMark) {
+		t.Error(err)
+	}
+}
+
+func TestRelayhostIsNotProposedWhereItWouldHarm(t *testing.T) {
+	for _, setting := range []string{"smtp_tls_security_level = secure", "out/unix/smtp_bind_address = 192.0.2.9"} {
+		t.Run(setting[:10], func(t *testing.T) {
+			h := newHost(t)
+			h.movePostfix(h.server)
+			h.outputs["postconf -Px"], h.Addresses = setting, append(h.Addresses, netip.MustParseAddr("192.0.2.9"))
+			wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, true, ""), "its mail is not signed")
+		})
+	}
+}
+
+func TestSplitListKeepsItemsWhole(t *testing.T) {
+	pieces := []string{"a.test", "hash:/t", "inline:{a=1, {b = 2}}", "[::1]/128"}
+	random := rand.New(rand.NewPCG(3, 4))
+	for range 200 {
+		var want []string
+		text := ""
+		for range random.IntN(5) {
+			want = append(want, pieces[random.IntN(len(pieces))])
+			text += []string{",", " ", ", \t"}[random.IntN(3)] + want[len(want)-1]
+		}
+		if got := splitList(text); !slices.Equal(got, want) {
+			t.Fatalf("%q gives %q", text, got)
+		}
+	}
+}
+
+func FuzzSplitList(f *testing.F) {
+	f.Add("a, inline:{b=1, {c = 2}} }{ d")
+	f.Fuzz(func(t *testing.T, text string) {
+		if items := splitList(text); !slices.Equal(splitList(strings.Join(items, ",")), items) {
+			t.Errorf("%q gives %q, which read differently", text, items)
+		}
+	})
+}

@@ -1,0 +1,58 @@
+package setup
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"path"
+	"slices"
+	"strings"
+)
+
+func (p *Plan) relayhost() string { return "[127.0.0.1]" + strings.TrimPrefix(p.relay, "127.0.0.1") }
+
+// findRelayObstacle returns the setting because of which the Postfix behind Sluice cannot simply send through it, or "".
+func (p *Plan) findRelayObstacle() string {
+	s := p.postfix.settings
+	switch {
+	case s["relayhost"] == p.relayhost():
+		return ""
+	case s["relayhost"] != "":
+		return "relayhost"
+	case slices.Contains([]string{"dane-only", "fingerprint", "verify", "secure"}, s["smtp_tls_security_level"]):
+		return "smtp_tls_security_level" // it would not accept the certificate for 127.0.0.1
+	case len(p.listSourceAddresses()) > 0 && len(slices.DeleteFunc(slices.Clone(p.host.Addresses), netip.Addr.Is6)) > 1:
+		return "source address" // Sluice may send from another one, which SPF does not name
+	}
+	return ""
+}
+
+// listSourceAddresses returns the addresses besides 127.0.0.1 from which Postfix may connect to Sluice.
+func (p *Plan) listSourceAddresses() (all []netip.Addr) {
+	if !p.isBehind {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.postfix.settings)) {
+		if address, err := netip.ParseAddr(p.postfix.settings[name]); err == nil && path.Base(name) == "smtp_bind_address" {
+			all = appendNew(all, address)
+		}
+	}
+	// Postfix also binds to its only interface, which may be given by a name.
+	if !slices.Contains([]string{"", "all", "loopback-only"}, p.postfix.settings["inet_interfaces"]) {
+		all = appendNew(all, p.host.Addresses...)
+	}
+	return slices.DeleteFunc(all, func(a netip.Addr) bool { return !a.Is4() || !a.IsGlobalUnicast() })
+}
+
+// formatSending returns the step that has outgoing mail signed.
+func (p *Plan) formatSending() string {
+	if !p.isBehind {
+		return fmt.Sprintf("To have outgoing mail signed, give your server the\n   smart host %s%s, with STARTTLS, the user \"server\"\n   and the password in %s.\n",
+			p.hostname, p.relay, relayPassword)
+	}
+	if setting := p.findRelayObstacle(); setting != "" {
+		return "Postfix keeps its " + setting + ", so its mail is not signed:\n   see " + manual + "/outgoing.md.\n"
+	}
+	return "Let Postfix send through Sluice, which signs its mail:\n" +
+		formatCommands(`[ -n "$(postconf -h relayhost)" ] || postconf -e `+quoteWord("relayhost="+p.relayhost()), "postfix reload")
+}
