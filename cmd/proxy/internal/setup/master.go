@@ -45,6 +45,8 @@ func (s service) isOnLoopback() bool {
 	return isLoopback(host)
 }
 
+func (s service) trustsSluice() bool { return slices.Contains(s, trustSluice) }
+
 func (s service) hasPort(port int) bool {
 	_, own := s.splitAddress()
 	return own == strconv.Itoa(port)
@@ -124,12 +126,12 @@ func (p *postfix) readIncoming(name string) string { return p.readOption(p.findR
 // choosePort returns the port at which Postfix takes mail from Sluice. The next one is for mail from Postfix. The first
 // choice often belongs to a content filter, which hands mail back there without any check of recipients.
 func (p *postfix) choosePort(h *Host) int {
-	port := h.PostfixPort
+	port, isMoved := h.PostfixPort, slices.ContainsFunc(p.services, service.trustsSluice)
 	for ; port < h.PostfixPort+100; port += 10 {
 		s := p.findService(port)
 		isFree := s == nil && h.TryPort(loopback(port)) == nil && h.TryPort(loopback(port+1)) == nil
-		isMovedByHand := len(s) == programColumn+1 && !p.hasPublicPort()
-		if p.findService(port+1) == nil && (isFree || isMovedByHand || slices.Contains(s, trustSluice)) {
+		isMovedByHand := len(s) == programColumn+1 && !isMoved && !p.hasPublicPort()
+		if p.findService(port+1) == nil && (isFree || isMovedByHand || s.trustsSluice()) {
 			break
 		}
 	}

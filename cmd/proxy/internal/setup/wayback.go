@@ -63,7 +63,7 @@ func (p *postfix) listUndo(configuration string) (commands []string) {
 		commands = append(commands, formatUnsetRelayhost(relayhost))
 	}
 	moved := p.selectServices(func(s service) bool {
-		return s.isOnLoopback() && !s.hasPort(25) && (slices.Contains(s, trustSluice) || isNamed(s[nameColumn]))
+		return s.isOnLoopback() && !s.hasPort(25) && (s.trustsSluice() || isNamed(s[nameColumn]))
 	})
 	switch {
 	case len(moved) > 0:
