@@ -288,7 +288,7 @@ type Route struct {
 	Identity   string      `key:"identity" default:"none" oneof:"none|xclient|xforward|proxy_v1|proxy_v2" doc:"How the servers learn the sender's IP address."`
 	Auth       Credentials `key:"auth" doc:"SASL login at the servers. It needs tls: verify, pin or dane."`
 	Source     netip.Addr  `key:"source_address" doc:"Local address of connections to the servers. Unset: any."`
-	EHLOName   HostName    `key:"ehlo_name" doc:"Name in EHLO. Unset: hostname."`
+	EHLOName   HostName    `key:"ehlo_name" doc:"Name in EHLO. Unset: hostname, or after a PROXY header the client's name."`
 	MaxMessage Size        `key:"max_message" default:"0" doc:"Largest message for this route. 0: limits.max_message."`
 	Contact    string      `key:"contact" doc:"Contact for this route instead of the top level's."`
 	Shadow     bool        `key:"shadow" default:"false" doc:"Shadow mode for this route."`

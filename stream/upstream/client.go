@@ -48,6 +48,17 @@ func (c *Client) same(d *Client) bool {
 		c.Helo == d.Helo && c.Proto == d.Proto
 }
 
+// hasAddresses reports whether a PROXY header can name c.
+func (c *Client) hasAddresses() bool { return c != nil && c.Addr.IsValid() && c.Local.IsValid() }
+
+// heloOr returns the name with which c has greeted, or ours if it has none that can be sent.
+func (c *Client) heloOr(ours string) string {
+	if _, err := wire.ParseHelo([]byte(c.Helo)); err != nil {
+		return ours
+	}
+	return c.Helo
+}
+
 const (
 	// identityValue is the longest encoded value that we send in XCLIENT and XFORWARD, in octets.
 	// Two such values and the rest fit a line of 512 octets.
@@ -107,7 +118,7 @@ func (u *session) appendXForward(b []byte) ([]byte, int) {
 // proxyHeader returns the PROXY header for a connection on behalf of a client. Without a
 // client it declares the connection our own.
 func proxyHeader(version byte, client *Client, ours *conn.Conn) ([]byte, error) {
-	if client == nil || !client.Addr.IsValid() || !client.Local.IsValid() {
+	if !client.hasAddresses() {
 		return proxyheader.FormatOwn(version, ours.LocalAddr(), ours.RemoteAddr())
 	}
 	from := netip.AddrPortFrom(client.Addr.Addr().Unmap().WithZone(""), client.Addr.Port())
@@ -205,11 +216,7 @@ func (u *session) xclient(settings *Settings) *dialError {
 	if r.Code != 220 {
 		return refused("XCLIENT", r)
 	}
-	name := u.holder.Helo
-	if _, err := wire.ParseHelo([]byte(name)); err != nil {
-		name = u.ehloName(settings)
-	}
-	if fault := u.hello(settings, name); fault != nil {
+	if fault := u.hello(settings, u.holder.heloOr(u.ehloName(settings))); fault != nil {
 		return fault
 	}
 	u.on(reset)

@@ -42,8 +42,8 @@ func TestSessionOfOneClient(t *testing.T) {
 			script(hello, sent, again, takesData, again, takesData, []string{"eof"}),
 		}, []*Client{clientAt("203.0.113.66"), clientAt("203.0.113.7"), nil}},
 		{"PROXY", policy.IdentityProxyV1, [][]string{
-			script([]string{"> PROXY TCP4 203.0.113.66 "}, hello, sent, again, takesData, []string{"eof"}),
-			script([]string{"> PROXY TCP4 203.0.113.7 "}, hello, sent, []string{"eof"}),
+			script([]string{"> PROXY TCP4 203.0.113.66 "}, helloAs("helo.x.test"), sent, again, takesData, []string{"eof"}),
+			script([]string{"> PROXY TCP4 203.0.113.7 "}, helloAs("helo.x.test"), sent, []string{"eof"}),
 			script([]string{"> PROXY TCP4 127.0.0.1 127.0.0.1 "}, hello, sent, []string{"eof"}),
 		}, []*Client{clientAt("203.0.113.66"), clientAt("203.0.113.66"), clientAt("203.0.113.7"), nil}},
 	} {
@@ -81,6 +81,7 @@ func TestRefusedClientsDoNotCloseAHost(t *testing.T) {
 		want     wire.Reply
 	}{
 		"greeting": {policy.IdentityProxyV1, []string{"> PROXY", "554 5.7.1 you are listed", "close"}, listed},
+		"its name": {policy.IdentityProxyV1, []string{"> PROXY", "220 x", "> EHLO helo.x.test", "554 5.7.1 you are listed", "> HELO helo.x.test", "554 5.7.1 you are listed", "close"}, listed},
 		"hang-up":  {policy.IdentityProxyV1, []string{"> PROXY", "close"}, wire.ReplyUnreachable},
 		"XCLIENT":  {policy.IdentityXCLIENT, []string{"220 x", "> EHLO", "250-x|250 XCLIENT ADDR", "> XCLIENT", "554 5.7.1 you are listed", "close"}, listed},
 		"EHLO":     {policy.IdentityXCLIENT, []string{"220 x", "> EHLO", "250-x|250 XCLIENT ADDR", "> XCLIENT", "220 x", "> EHLO", "550 bad name", "> HELO", "550 bad name", "close"}, wire.Reply{Code: 451, Enhanced: "4.0.0", Text: "bad name"}},
@@ -98,6 +99,33 @@ func TestRefusedClientsDoNotCloseAHost(t *testing.T) {
 				if _, err := d.Open(t.Context(), testRcpts(t)); wire.ReplyFor(err) != tt.want || (d.Address() != "") != (tt.want != wire.ReplyUnreachable) {
 					t.Fatalf("%v by %q", err, d.Address())
 				}
+			}
+		})
+	}
+}
+
+func helloAs(name string) []string { return []string{hello[0], "> EHLO " + name + "\r\n", hello[2]} }
+
+func TestNameAfterProxyHeader(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change func(*policy.Route, *Client)
+		want   string
+	}{
+		"the client's": {func(*policy.Route, *Client) {}, "EHLO helo.x.test"},
+		"an odd one":   {func(_ *policy.Route, c *Client) { c.Helo = "Ann's PC_1" }, "EHLO Ann's PC_1"},
+		"ehlo_name":    {func(rt *policy.Route, _ *Client) { rt.EHLOName = "set.test" }, "EHLO set.test"},
+		"a probe":      {func(_ *policy.Route, c *Client) { c.Helo = "" }, "EHLO mx.test"},
+		"two lines":    {func(_ *policy.Route, c *Client) { c.Helo = "a\r\nRSET" }, "EHLO mx.test"},
+		"our address":  {func(_ *policy.Route, c *Client) { c.Addr = netip.AddrPort{} }, "EHLO mx.test"},
+		"a mail store": {func(rt *policy.Route, _ *Client) { rt.Protocol = policy.LMTP }, "LHLO mx.test"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startScripted(t, []string{"> PROXY", "220 x", "> " + tt.want + "\r\n", "421 4.3.2 enough", "close"})
+			rt, client := testRoute(s.addr()), testClient()
+			rt.Identity = policy.IdentityProxyV1
+			tt.change(rt, client)
+			if _, _, err := openFor(testServers(t), testSettings(), rt, client, testMail(t), testRcpts(t)); err == nil {
+				t.Error("the session was opened")
 			}
 		})
 	}

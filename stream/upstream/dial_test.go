@@ -321,7 +321,7 @@ func TestIdentity(t *testing.T) {
 	t.Run("PROXY v1", func(t *testing.T) {
 		header := "> PROXY TCP4 192.0.2.7 192.0.2.25 4711 25\r\n"
 		p := testServers(t)
-		s := startScripted(t, script([]string{header}, hello, wholeMail, again, takesData, []string{"eof"}),
+		s := startScripted(t, script([]string{header}, helloAs("helo.x.test"), wholeMail, again, takesData, []string{"eof"}),
 			script([]string{"> PROXY TCP6 2001:db8::1 "}, hello, wholeMail))
 		rt := testRoute(s.addr())
 		rt.Identity = policy.IdentityProxyV1

@@ -109,9 +109,14 @@ func (u *session) greeting(settings *Settings) *dialError {
 	return nil
 }
 
+// ehloName returns the name to greet with. A server that has the client's address from a PROXY header tests the name
+// against that address, as for SPF (RFC 7208 section 2.3). An LMTP server does not, and need not bear clients' odd names.
 func (u *session) ehloName(settings *Settings) string {
 	if name := u.pool.route.EHLOName; name != "" {
 		return name
+	}
+	if u.introduced.hasAddresses() && !u.lmtp() {
+		return u.introduced.heloOr(settings.Hostname)
 	}
 	return settings.Hostname
 }
