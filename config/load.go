@@ -57,8 +57,9 @@ type File struct {
 	rules   []string                     // names of all rules; nil: not collected yet
 	known   *known                       // see index
 
-	moduleRules []moduleRule
-	greylists   bool // set by checkGreylist
+	patternNotes Problems
+	moduleRules  []moduleRule
+	greylists    bool // set by checkGreylist
 }
 
 // maxFile is the largest configuration file: 32 MiB, enough for 100,000 tenants with a route each.

@@ -228,6 +228,7 @@ func (l *File) checkUserRule(u *policy.UserRule, path string) {
 	if err != nil && !l.Faulty(path+".when") { // a missing key has been reported
 		l.Errorf(path+".when", `"when": %v`, err)
 	}
+	l.noteBackspace(u.When, path+".when")
 	for _, name := range asked {
 		l.checkRuleName(name, path+".when")
 	}

@@ -167,6 +167,7 @@ var corrections = []struct{ message, correction string }{
 	{`unexpected token Identifier("AND")`, "; write and"},
 	{`unexpected token Identifier("OR")`, "; write or"},
 	{"bad number syntax", "; a number has no unit"},
+	{"invalid char escape", "; write a pattern between backticks, which keep its backslashes: matches `\\.test$`"},
 	{"unknown name", `; a text stands in quotes, and a header field is header("name")`},
 }
 

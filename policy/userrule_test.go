@@ -72,6 +72,7 @@ func TestUserRuleRefused(t *testing.T) {
 		{`nothing()`, "unknown name"},
 		{`header(subject) == "x"`, `line 1, column 8: unknown name subject; a text stands in quotes, and a header field is header("name")`},
 		{`from_domain = "x.test"`, "; write == to compare"},
+		{`from matches "x\.test"`, "; write a pattern between backticks"},
 		{`from == "" AND size > 1`, "; write and"},
 		{`size > 10MB`, "; a number has no unit"},
 		{`any(1..1000000, # > 5)`, "ranges"},

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -82,7 +83,7 @@ func (l *Loaded) checkLLM() {
 
 // ListNotes returns what an operator should know of a valid configuration, although it may well be meant.
 func (l *Loaded) ListNotes() config.Problems {
-	notes := append(l.listAdminNotes(), l.WideRights()...)
+	notes := slices.Concat(l.listAdminNotes(), l.WideRights(), l.PatternNotes())
 	if l.LLMSettings == nil {
 		return notes
 	}
