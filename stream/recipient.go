@@ -81,6 +81,8 @@ func (r *refusal) verdict() Verdict {
 		return Greylisted
 	case r.reply.Class() == 5:
 		return Rejected
+	case r.reply == wire.ReplyRelayDeniedSoft: // as Deferred, anybody's attempts to relay would look like an outage
+		return Rejected
 	}
 	return Deferred
 }

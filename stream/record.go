@@ -310,7 +310,7 @@ func (tx *transaction) recordHold(r *Record) {
 // reasonOf returns the rule that the log names for a refusal without a finding, or "".
 func reasonOf(r wire.Reply) string {
 	switch {
-	case r == wire.ReplyRelayDenied:
+	case r == wire.ReplyRelayDenied, r == wire.ReplyRelayDeniedSoft:
 		return "smtp.relay"
 	case r == wire.ReplyNoMailbox, r == wire.ReplyNoMailboxSoft:
 		return ruleUnlisted

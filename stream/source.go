@@ -5,6 +5,7 @@ import (
 
 	"sluice/filter"
 	"sluice/policy"
+	"sluice/stream/wire"
 )
 
 // A source is who sends a session's mail. It is chosen when the connection is accepted, and has
@@ -62,6 +63,10 @@ func (stranger) place(tx *transaction, a *ask) {
 	a.tenant = a.scope.Tenant
 	a.personal = p.Personal(mailbox(a.given), mailbox(tx.mail.From), tx.session.info.Peer.Addr())
 	a.reply = tx.findRoute(a)
+	// The server may have taken such mail before we stood in front of it. An incomplete policy has its own reply (unsure.go).
+	if a.reply == wire.ReplyRelayDenied && tx.session.isPublic() && p.Shadow(nil, nil) && !p.Incomplete() {
+		a.reply = wire.ReplyRelayDeniedSoft
+	}
 }
 
 func (stranger) offer(tx *transaction, asks []ask, _ *rcptGroup) {

@@ -71,6 +71,7 @@ const (
 	Other              Code = "other"
 	NoticeFailed       Code = "notice_failed"
 	ShadowMode         Code = "shadow_mode"
+	MailUnrouted       Code = "mail_unrouted"
 	ConfigAdvice       Code = "config_advice"
 	DKIMPending        Code = "dkim_pending"
 	StoreResealing     Code = "store_resealing"
@@ -142,6 +143,7 @@ var kinds = map[Code]struct {
 	Other:              {Warning, 0, ""},
 	NoticeFailed:       {Advice, 0, ""},
 	ShadowMode:         {Advice, 0, ""},
+	MailUnrouted:       {Advice, 0, ""}, // strangers can bring it about
 	ConfigAdvice:       {Advice, 0, ""},
 	DKIMPending:        {Advice, 0, ""},
 	StoreResealing:     {Advice, 0, ""},

@@ -36,6 +36,7 @@ func (p Problem) follows(cause Problem) bool {
 // Present returns merged problems as people get them. A consequence stands behind its cause, one of each code, so that
 // programs still find the codes. The texts name the reach, and have their times in the zone of now.
 func Present(all []Problem, now time.Time) []Problem {
+	all = joinUnrouted(all)
 	var groups [][]Problem // a cause, and its consequences
 	for _, isCause := range []bool{true, false} {
 		for _, p := range all {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
+	"sluice/internal/problem"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
@@ -98,7 +99,7 @@ func (c *Pages) answerChecklist(q *web.Call, saved *web.Note, err error) (any, e
 		return nil, err
 	}
 	status := c.Site.Status(q.Context())
-	l := c.makeChecklist(q, status.Layers)
+	l := c.makeChecklist(q, status)
 	if l.Left() == 0 && c.showsChecklist() {
 		_ = c.mark(q, allSteps, stepDone) // else the next view tries again
 	}
@@ -114,7 +115,7 @@ func (c *Pages) answerChecklist(q *web.Call, saved *web.Note, err error) (any, e
 	return &statusPage{status, l}, err
 }
 
-func (c *Pages) makeChecklist(q *web.Call, layers []web.Layer) *Checklist {
+func (c *Pages) makeChecklist(q *web.Call, status web.Status) *Checklist {
 	now, marks := c.site.Installation(), c.readMarks()
 	domains, more := c.listTestedDomains()
 	found := c.probes.read(c, domains, q.Method != http.MethodGet)
@@ -145,12 +146,12 @@ func (c *Pages) makeChecklist(q *web.Call, layers []web.Layer) *Checklist {
 	add("mail", "A test message has arrived, and a test virus would be rejected", true, append(slices.Clip(found.arrival),
 		marked("mail", "The test virus would be rejected.", backend.Check{Text: "The test virus, EICAR, is harmless. It is scanned like incoming mail, and not delivered."}))...)
 	add("dns", "MX, SPF, DKIM and DMARC are published", true, slices.Concat(found.records, scope)...)
-	add("scanners", "DNS lists and antivirus answer", true, slices.Concat(found.scanners, findMissingScanners(layers))...)
+	add("scanners", "DNS lists and antivirus answer", true, slices.Concat(found.scanners, findMissingScanners(status.Layers))...)
 	add("mailboxes", "Mailboxes and their aliases are known", false, slices.Concat(c.countMailboxes(domains), scope)...)
 	add("digest", "You have seen a digest", false,
 		marked("digest", "A sample was sent.", backend.Check{Text: "A digest tells people which of their mail is in quarantine. This one lists a made-up message."}))
 	add("backup", "The keys are backed up", false, marked("backup", "An operator has confirmed the backup.", describeBackup(now.ConfigFile)))
-	add("protection", "Switch protection on", false, describeProtection(now, c.Site.Durable()))
+	add("protection", "Switch protection on", false, append(listUnrouted(status, now), describeProtection(now, c.Site.Durable()))...)
 	return l
 }
 
@@ -238,6 +239,16 @@ func describeBackup(configFile string) backend.Check {
 		check.Copy = "(umask 077; tar -chzf sluice-keys.tar.gz " + quotePath(folder) + ")"
 	}
 	return check
+}
+
+// listUnrouted returns a line for each kind of mail that waits now, and bounces once protection is on.
+func listUnrouted(status web.Status, now backend.Installation) (all []backend.Check) {
+	for _, p := range status.Problems {
+		if p.Code == problem.MailUnrouted && slices.Contains(now.ShadowInForce, "shadow") { // other pods may lag behind
+			all = append(all, backend.Check{Text: p.What + ". " + p.Remedy})
+		}
+	}
+	return all
 }
 
 func describeProtection(now backend.Installation, isDurable bool) backend.Check {

@@ -5,6 +5,7 @@ import (
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/problem/lasthour"
+	"sluice/internal/problem/unrouted"
 	"sluice/internal/stats/mailcount"
 	"sluice/maillog"
 	"sluice/stream"
@@ -22,13 +23,14 @@ type recorder struct {
 	outcomes *maillog.Tracker
 	scans    *scanWatch
 	flow     *mailFlow
+	unrouted *unrouted.Watch
 	backdate func() time.Time // nil, except in the demo
 }
 
 // openRecords opens the log of transactions.
-func openRecords(conf site.Config, lines *maillog.Ring, pod *pod, stats *mailcount.Recorder, outcomes *maillog.Tracker, scans *scanWatch, flow *mailFlow) (*recorder, service) {
+func openRecords(conf site.Config, lines *maillog.Ring, pod *pod, stats *mailcount.Recorder, outcomes *maillog.Tracker, scans *scanWatch, flow *mailFlow, unrouted *unrouted.Watch) (*recorder, service) {
 	key := conf.KeyOfPseudonyms(pod.Peer)
-	c := &recorder{log: maillog.New(lines, conf.Log, key[:]), stats: stats, outcomes: outcomes, scans: scans, flow: flow}
+	c := &recorder{log: maillog.New(lines, conf.Log, key[:]), stats: stats, outcomes: outcomes, scans: scans, flow: flow, unrouted: unrouted}
 	s := followTraffic(&c.traffic, pod)
 	s.apply = func(next *site.State) { c.log.SetPrivacy(next.Config.Privacy) }
 	return c, s
@@ -49,6 +51,7 @@ func (c *recorder) record(r *stream.Record) {
 		}
 		c.scans.note(r)
 		c.flow.note(r)
+		c.unrouted.Record(r)
 		c.stats.Record(r)
 		c.outcomes.Record(r)
 	}

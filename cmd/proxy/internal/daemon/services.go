@@ -59,7 +59,8 @@ func (p *Proxy) openServices(conf site.Config) error {
 	counter, messages, counts := openCounting(stores, pod, log)
 	scans, scanners := watchScanners(here)
 	flow := newMailFlow(here, resolver, pod, stores.keys)
-	recorder, records := openRecords(conf, p.lines, pod, messages, outcomes, scans, flow)
+	unrouted, missingRoutes := watchUnrouted(here)
+	recorder, records := openRecords(conf, p.lines, pod, messages, outcomes, scans, flow, unrouted)
 	if p.options.Backdate {
 		recorder.backdate = stores.clock.Earliest
 	}
@@ -138,6 +139,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"issuers", signOn},
 		{"quarantine", digests},
 		{"checklist", shadow},
+		{"mail without a route", missingRoutes},
 		{"console", console},
 		{"latest problems", gathering},
 		{"MX records", watchMX(here, phase)},

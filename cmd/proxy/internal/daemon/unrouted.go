@@ -1,0 +1,18 @@
+package daemon
+
+import (
+	"time"
+
+	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/problem"
+	"sluice/internal/problem/unrouted"
+)
+
+// watchUnrouted names the site's own domains and clients whose mail would bounce once protection is on.
+func watchUnrouted(here *site.Site) (*unrouted.Watch, service) {
+	w := unrouted.New(here)
+	return w, service{
+		run:      w.Run,
+		problems: func() []problem.Problem { return w.ListProblems(here.Config().Privacy.ClientIP, time.Now()) },
+	}
+}

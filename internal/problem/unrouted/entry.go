@@ -1,0 +1,95 @@
+package unrouted
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"golang.org/x/net/publicsuffix"
+
+	"sluice/internal/problem"
+)
+
+// A kind is a reason to take mail for the site's own, with the texts of its problem.
+type kind struct{ subject, what, remedy string }
+
+const (
+	domainRemedy = `Senders get 451 and try again for some days; once protection is on, such mail bounces. If a domain is yours, add it to "domains" ` +
+		"of a route, and reload. Anybody can point an MX record here, so ignore the others. See docs/mail-servers/domains.md."
+	clientRemedy = "They get 451 for other domains than yours, and 550 once protection is on. A program without a queue loses its message. " +
+		"If a client is yours alone, and no balancer or router that passes on strangers' connections, let it send through your mail server. " +
+		"See docs/mail-servers/postfix.md#programs-and-devices-that-relay."
+)
+
+var (
+	ownDomain       = &kind{"domains", "Domains whose MX leads here have no route", domainRemedy}
+	localClient     = &kind{"local", "Clients on this host or in a private network cannot relay", clientRemedy}
+	listedClient    = &kind{"spf", "Clients in your SPF record cannot relay", clientRemedy}
+	providersClient = &kind{"provider", "Clients of a provider that your SPF record includes cannot relay", clientRemedy}
+)
+
+// A question is about a domain's MX records or, if it has a client, about the domain's SPF record.
+type question struct {
+	domain string
+	client netip.Addr
+}
+
+// An entry is a domain or a client whose mail was deferred.
+type entry struct {
+	question
+	kind    *kind
+	network netip.Prefix // of the first client
+	to      string       // the domain of the last recipient
+	seen    time.Time    // the last attempt
+}
+
+func networkOf(client netip.Addr) netip.Prefix {
+	if client.Is4() {
+		return netip.PrefixFrom(client, 24).Masked()
+	}
+	return netip.PrefixFrom(client, 48).Masked()
+}
+
+func (e entry) isSame(other entry) bool {
+	return e.client == other.client && (e.client.IsValid() || e.domain == other.domain)
+}
+
+// findCommonest returns the index of the entry that makes way first. Of the kind with the most entries, it is the newest
+// of those that share a network or a registered domain with the most others. So a stranger displaces his own entries.
+func findCommonest(all []entry) (found int) {
+	registered := make([]string, len(all))
+	for i, e := range all {
+		registered[i], _ = publicsuffix.EffectiveTLDPlusOne(e.domain) // those without one count as alike
+	}
+	var most []int
+	for i, e := range all {
+		ofKind, alike := 0, 0
+		for j, other := range all {
+			if other.kind != e.kind {
+				continue
+			}
+			ofKind++
+			if other.network == e.network || e.kind == ownDomain && registered[j] == registered[i] {
+				alike++
+			}
+		}
+		if counts := []int{ofKind, alike}; slices.Compare(counts, most) >= 0 {
+			found, most = i, counts
+		}
+	}
+	return found
+}
+
+// describe returns the problem of an entry. clientIP is privacy.client_ip.
+func (e entry) describe(clientIP string) problem.Problem {
+	name := "hidden by privacy.client_ip"
+	switch {
+	case e.kind == ownDomain:
+		name = e.domain
+	case clientIP == "full":
+		name = e.client.String()
+	case clientIP == "net":
+		name = e.network.String()
+	}
+	return problem.Problem{Code: problem.MailUnrouted, Subject: e.kind.subject + " " + name, What: e.kind.what + ": " + name, Remedy: e.kind.remedy}
+}
