@@ -212,7 +212,7 @@ type Greylist struct {
 
 type Tenant struct {
 	Name    string   `key:"name" needs:"yes" doc:"Name in logs and metrics; routes refer to it as tenant."`
-	Domains []string `key:"domains" doc:"Recipient domains, written as in routes. Domains of routes with this tenant belong to it as well."`
+	Domains []string `key:"domains" doc:"Recipient domains, written as in routes, but without files. Domains of routes with this tenant belong to it as well."`
 	Brand   Brand    `key:"brand" doc:"The tenant's own name, logo and colour. What it does not set is as at the top level."`
 	SealTo  []string `key:"seal_to" single:"yes" doc:"Public age keys (age1…) that alone open the tenant's copies. The console then cannot search or restore them; their owner exports them. Unset: vault.key opens them."`
 	OIDC    OIDC     `key:"oidc" doc:"Single sign-on to the console for the tenant's addresses. It gives no rights outside the tenant. See console.md#single-sign-on."`
@@ -274,7 +274,7 @@ type Admin struct {
 type Route struct {
 	Name       string      `key:"name" doc:"Name in logs, metrics and rules. Unset: the first domain."`
 	Tenant     string      `key:"tenant" doc:"The tenant that the route belongs to. Tenants never share a server session."`
-	Domains    []string    `key:"domains" doc:"Recipient domains: \"y.test\" is this domain, \".y.test\" its subdomains, \"*\" any domain. Unset: the route gets only mail that policy sends there."`
+	Domains    []string    `key:"domains" file:"domains" doc:"Recipient domains: \"y.test\" is this domain, \".y.test\" its subdomains, \"*\" any domain. For incoming mail, file:PATH is a file with one domain on each line. Unset: the route gets only mail that policy sends there."`
 	Recipient  string      `key:"recipient" doc:"The one mailbox that gets all mail of this route instead of the message's recipients: see quarantine.md#quarantine-in-a-mailbox. Only for a route without domains."`
 	Servers    []Server    `key:"servers" doc:"The servers, tried by priority, then by weight."`
 	MX         bool        `key:"mx" default:"false" doc:"Find the servers by the MX records of the recipient's domain instead."`

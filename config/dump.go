@@ -118,6 +118,9 @@ func (p printer) list(v reflect.Value, path string) string {
 	if text, ok := p.written[path]; ok && p.without != nil { // the whole list is from a file
 		return " [" + quoteYAML(text) + "]"
 	}
+	if written, ok := p.unexpanded[path]; ok {
+		v = reflect.ValueOf(written)
+	}
 	items := make([]string, v.Len())
 	if !isSection(v.Type().Elem()) {
 		for i := range items {

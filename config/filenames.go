@@ -22,6 +22,7 @@ import (
 //	address  the value is a URL, which may be file:/PATH
 //	senders  the value is an entry of a list, or file:PATH
 //	sites    likewise
+//	domains  likewise
 //	lines    likewise, and a file always has entries
 //
 // A file that holds what the setting takes, such as a path, still stands for its content.

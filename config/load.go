@@ -57,6 +57,7 @@ type File struct {
 	rules   []string                     // names of all rules; nil: not collected yet
 	known   *known                       // see index
 
+	unexpanded   map[string][]string // by path: the domains of a route as they were written, if they name a file
 	patternNotes Problems
 	moduleRules  []moduleRule
 	greylists    bool // set by checkGreylist
@@ -90,6 +91,7 @@ func Load(s Source, m *Modules) (*File, Problems) {
 	l.flags(s.Flags, root)
 	l.applyPresets()
 	l.checkFolders()
+	l.expandDomainFiles()
 	l.check()
 	if m.Check != nil {
 		m.Check(l)

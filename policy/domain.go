@@ -96,6 +96,8 @@ func parsePattern(text string) (pattern, problem string) {
 		return anyDomain, ""
 	case strings.HasPrefix(text, "*."):
 		return "", `write subdomains with a leading dot, ".y.test"`
+	case strings.HasPrefix(text, "file:"):
+		return "", "not a domain; only a route for incoming mail, in the configuration file, can name a file of domains"
 	case strings.HasPrefix(text, "["):
 		if !strings.HasSuffix(text, "]") || strings.ContainsAny(text, " \t") {
 			return "", "not an address literal"

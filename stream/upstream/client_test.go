@@ -42,8 +42,8 @@ func TestSessionOfOneClient(t *testing.T) {
 			script(hello, sent, again, takesData, again, takesData, []string{"eof"}),
 		}, []*Client{clientAt("203.0.113.66"), clientAt("203.0.113.7"), nil}},
 		{"PROXY", policy.IdentityProxyV1, [][]string{
-			script([]string{"> PROXY TCP4 203.0.113.66 "}, helloAs("helo.x.test"), sent, again, takesData, []string{"eof"}),
-			script([]string{"> PROXY TCP4 203.0.113.7 "}, helloAs("helo.x.test"), sent, []string{"eof"}),
+			script([]string{"> PROXY TCP4 203.0.113.66 "}, helloAs("helo.z.test"), sent, again, takesData, []string{"eof"}),
+			script([]string{"> PROXY TCP4 203.0.113.7 "}, helloAs("helo.z.test"), sent, []string{"eof"}),
 			script([]string{"> PROXY TCP4 127.0.0.1 127.0.0.1 "}, hello, sent, []string{"eof"}),
 		}, []*Client{clientAt("203.0.113.66"), clientAt("203.0.113.66"), clientAt("203.0.113.7"), nil}},
 	} {
