@@ -20,12 +20,13 @@ func TestDovecot(t *testing.T) {
 	t.Run("own_settings", func(t *testing.T) { runIsolated(t, moveAsVirtualUser) })
 }
 
-const showDovecot = "doveconf -n; postconf -n; find /etc/dovecot /var/cache -iname '*sluice*'"
+const showDovecot = "doveconf -n; postconf -n; find /etc/*dovecot /var/cache -iname '*sluice*'"
 
 func moveAsSystemUser(t *testing.T) {
 	d, admin := bootForMoves(t)
 	before := d.run(showDovecot)
 	d.want(d.run("sluice dovecot add --dry-run"), "fileinto :create \"Junk\"", "postconf -e mailbox_command_maps")
+	checkClosedFiles(d)
 	d.wantDovecot(before)
 	d.run("sluice dovecot add; sluice dovecot add; useradd --system --uid 300 --create-home robot")
 
@@ -76,6 +77,22 @@ func moveAsSystemUser(t *testing.T) {
 	d.run("apt purge sluice")
 	d.wantDovecot(before)
 	d.imap("ann", thereAndBack...)
+}
+
+// checkClosedFiles sees that Postfix keeps the delivery if dovecot-lda would need a file that system users cannot open.
+func checkClosedFiles(d *debian) {
+	d.run("echo 'mail_debug = yes' > /srv/closed")
+	settings := []string{"log_path = /srv/closed", "protocol lda {\n info_log_path = /srv/closed\n}", "debug_log_path = /srv/closed", "!include_try /srv/closed"}
+	if strings.HasPrefix(d.run("dovecot --version"), "2.3") {
+		settings = append(settings, "ssl_ca = </srv/closed")
+	}
+	for _, setting := range settings {
+		d.answer("install -m 644 /dev/stdin /etc/dovecot/local.conf", setting+"\n")
+		if !strings.Contains(d.run("sluice dovecot add --dry-run"), "system users without Dovecot") {
+			d.t.Error("Dovecot would deliver despite ", setting)
+		}
+	}
+	d.want(d.run("rm /etc/dovecot/local.conf; chmod o= /etc/dovecot; sluice dovecot add --dry-run; chmod o=rx /etc/dovecot"), "system users without Dovecot")
 }
 
 // ownSettings are those of a site with virtual users, a prefix, a second folder for spam, and Sieve scripts of its own.
@@ -159,7 +176,9 @@ namespace inbox {
 	out := d.run("! sluice dovecot add") // local.conf is read after conf.d
 	d.wantDovecot(before)
 	d.answer("cat >> /etc/dovecot/dovecot.conf", strings.TrimLeft(findCommands(t, out, "the last line"), " "))
-	d.run("sluice dovecot add")
+	d.run("sluice dovecot add; chmod -R o= /etc/dovecot") // as Mail-in-a-Box does at each update
+	d.want(d.run("! sluice dovecot add"), "not all users can reach", "sluice dovecot remove")
+	d.run("sluice dovecot remove; sluice dovecot add; chmod -R o= /etc/dovecot; sluice dovecot add")
 	d.want(d.imap(login, "CAPABILITY"), " QUOTA") // the reload outlasts the command, and a login waits for it
 	d.wantQuietDovecot()
 	d.reboot()
@@ -177,6 +196,7 @@ namespace inbox {
 		awaitFile(t, hostRoot+"/home/someone/"+strings.ToLower(user)+"/Maildir/"+folder, "shared")
 	}
 	d.wantQuietDovecot()
+	d.want(d.run("sed -i /sluice/d /etc/dovecot/dovecot.conf; ! sluice dovecot add"), "not in force", "sluice dovecot remove")
 	d.run("sluice dovecot remove")
 	d.wantDovecot(before)
 }

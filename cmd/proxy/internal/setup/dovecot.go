@@ -24,6 +24,8 @@ const (
 	dovecotInclude  = "/etc/dovecot/conf.d/zz-sluice.conf"
 	dovecotCounters = "/var/cache/sluice-dovecot"
 	dovecotGuide    = manual + "/mail-servers/dovecot.md"
+	// dovecotOpenFolder has the scripts if /etc/dovecot is closed to some users.
+	dovecotOpenFolder = "/etc/sluice-dovecot"
 	// pastedReports is the file that the manual of 0.4.0 had people write.
 	pastedReports = "/etc/dovecot/conf.d/95-sluice-reports.conf"
 
@@ -38,6 +40,18 @@ var dovecotTemplates embed.FS
 // sievePlugins has the plugin that each of Dovecot's protocols needs.
 var sievePlugins = map[string]string{"imap": "imap_sieve", "lda": "sieve", "lmtp": "sieve"}
 
+// dovecotScripts are opened with the rights of nobody, or of a mailbox's owner.
+var dovecotScripts = []string{"report", "junk.sieve", "spam.sieve", "ham.sieve"}
+
+// findScriptFolder returns a place for dovecotScripts that every user can reach.
+func (h *Host) findScriptFolder() string {
+	info, err := os.Stat(h.path(path.Dir(dovecotFolder)))
+	if isClosed := err == nil && info.Mode()&0o011 != 0o011; isClosed || h.has(dovecotOpenFolder) {
+		return dovecotOpenFolder
+	}
+	return dovecotFolder
+}
+
 // A dovecot is the plan for Junk filing and Junk learning in the Dovecot of this host.
 type dovecot struct {
 	host     *Host
@@ -46,6 +60,7 @@ type dovecot struct {
 	seenBy   map[string]doveconf // likewise, for each protocol
 	master   doveconf            // its folders
 
+	scripts    string   // their folder
 	sieve      doveconf // the Sieve settings that have to be in force afterwards
 	takesLocal bool     // Postfix is to leave the delivery to system users to Dovecot
 	notes      []string
@@ -54,7 +69,7 @@ type dovecot struct {
 // planDovecot changes nothing. Its error has the remedy.
 func planDovecot(ctx context.Context, h *Host) (*dovecot, error) {
 	version, err := h.Run(ctx, nil, "dovecot", "--version")
-	d := &dovecot{host: h, is23: strings.HasPrefix(version, "2.3."), seenBy: map[string]doveconf{}}
+	d := &dovecot{host: h, is23: strings.HasPrefix(version, "2.3."), seenBy: map[string]doveconf{}, scripts: h.findScriptFolder()}
 	switch {
 	case err != nil || !h.has(dovecotMain):
 		return nil, fmt.Errorf("this host has no Dovecot with %s. For one on another host, see %s", dovecotMain, dovecotGuide)
@@ -106,12 +121,12 @@ func (d *dovecot) planSieve() {
 	for n := 2; d.seenBy["lda"][before]+d.seenBy["lmtp"][before] != ""; n++ {
 		before = fmt.Sprint("sieve_before", n)
 	}
-	d.sieve[before] = dovecotFolder + "/junk.sieve"
+	d.sieve[before] = d.scripts + "/junk.sieve"
 	// QUIRK: Dovecot skips a second rule for the same folder, unless it has a pattern. The scripts compare the whole name.
 	addRule := func(to, causes, script string) string {
 		for n := 1; ; n++ {
 			if rule := fmt.Sprintf("imapsieve_mailbox%d_", n); imap[rule+"name"]+d.sieve[rule+"name"] == "" {
-				d.sieve[rule+"name"], d.sieve[rule+"causes"], d.sieve[rule+"before"] = to+"*", causes, "file:"+dovecotFolder+script
+				d.sieve[rule+"name"], d.sieve[rule+"causes"], d.sieve[rule+"before"] = to+"*", causes, "file:"+d.scripts+script
 				return rule
 			}
 		}
@@ -133,14 +148,28 @@ func (d *dovecot) findSocketFolder() string {
 	return "."
 }
 
-// deliversAsAnyUser reports whether dovecot-lda can do without rights: to read its settings, or for a plugin such as quota.
+// deliversAsAnyUser reports whether dovecot-lda can do without rights: for a log file, a plugin such as quota, or its settings.
 func (d *dovecot) deliversAsAnyUser(ctx context.Context) bool {
+	lda := d.seenBy["lda"]
+	for _, key := range []string{"log_path", "info_log_path", "debug_log_path"} {
+		if lda[key] != "" && lda[key] != "syslog" { // a file that all may write today is closed once it is rotated
+			return false
+		}
+	}
+	return d.settings.extend("mail_plugins", "sieve") == "sieve" && lda.extend("mail_plugins", "sieve") == "sieve" && d.hasPublicSettings(ctx)
+}
+
+// hasPublicSettings reports whether dovecot-lda gets the same settings for any user as for root.
+func (d *dovecot) hasPublicSettings(ctx context.Context) bool {
 	var as *syscall.Credential
 	if d.host.IsRoot {
 		as = &syscall.Credential{Uid: nobody, Gid: nobody}
 	}
-	_, err := d.host.Run(ctx, as, "doveconf", "-n")
-	return err == nil && d.settings.extend("mail_plugins", "sieve") == "sieve" && d.seenBy["lda"].extend("mail_plugins", "sieve") == "sieve"
+	text, err := d.host.Run(ctx, as, "doveconf", "-N")
+	if err == nil && d.is23 { // as dovecot-lda calls it, which also opens the files of settings such as ssl_ca
+		_, err = d.host.Run(ctx, as, "doveconf", "-f", "service=lda", "-m", "lda", "-m", "ssl", "-e", "/bin/true")
+	}
+	return err == nil && maps.Equal(parseDoveconf(text), d.settings) // !include_try skips a closed file without an error
 }
 
 // planDelivery looks for mail that Postfix delivers past Sieve. Dovecot takes it over only if it writes to the same Maildirs.
@@ -164,9 +193,10 @@ func (d *dovecot) listFiles() (files []file) {
 	add := func(name string) {
 		files = append(files, file{name: name, make: func() ([]byte, error) { return d.format(path.Base(name)) }})
 	}
-	for _, name := range []string{"report", "junk.sieve", "spam.sieve", "ham.sieve", "dovecot.conf"} {
-		add(dovecotFolder + "/" + name)
+	for _, name := range dovecotScripts {
+		add(d.scripts + "/" + name)
 	}
+	add(dovecotFolder + "/dovecot.conf")
 	if d.takesLocal {
 		add(dovecotFolder + "/postfix.regexp")
 	}
@@ -187,7 +217,7 @@ func (d *dovecot) format(name string) ([]byte, error) {
 	maps.DeleteFunc(missing, func(protocol, plugin string) bool { return d.seenBy[protocol].has("mail_plugins", plugin) })
 	var out bytes.Buffer
 	err = t.Execute(&out, map[string]any{
-		"Folder": dovecotFolder, "Counters": dovecotCounters, "Programs": d.master["libexec_dir"], "Is23": d.is23,
+		"Folder": dovecotFolder, "Scripts": d.scripts, "Counters": dovecotCounters, "Programs": d.master["libexec_dir"], "Is23": d.is23,
 		"Junk": junk, "Plugins": missing, "Sieve": d.sieve, "Sockets": d.findSocketFolder(), "Extensions": d.listGlobalExtensions(),
 	})
 	return out.Bytes(), err
@@ -199,7 +229,7 @@ const reloadDovecot, reloadPostfix = "systemctl try-reload-or-restart dovecot", 
 func (d *dovecot) listCommands() []string {
 	commands := []string{"install -d -m 700 -o nobody " + dovecotCounters}
 	for _, script := range []string{"junk", "spam", "ham"} { // given a folder, sievec would succeed despite errors
-		commands = append(commands, "sievec -c "+dovecotMain+" "+dovecotFolder+"/"+script+".sieve")
+		commands = append(commands, "sievec -c "+dovecotMain+" "+d.scripts+"/"+script+".sieve")
 	}
 	if commands = append(commands, reloadDovecot); d.takesLocal {
 		commands = append(commands, "postconf -e mailbox_command_maps="+deliveryTable, reloadPostfix)
@@ -240,7 +270,7 @@ func (d *dovecot) install(ctx context.Context) error {
 			return fmt.Errorf("write %s: %w", f.name, err)
 		}
 	}
-	if err := cmp.Or(os.Chmod(d.host.path(dovecotFolder+"/report"), 0o755), d.checkInForce(ctx)); err != nil {
+	if err := cmp.Or(os.Chmod(d.host.path(d.scripts+"/report"), 0o755), d.checkInForce(ctx)); err != nil {
 		return err
 	}
 	return d.host.runAll(ctx, d.listCommands()...)
@@ -276,17 +306,32 @@ func (d *dovecot) checkInForce(ctx context.Context) error {
 	return nil
 }
 
-var (
-	errDovecotNeedsRoot = errors.New("only root may change Dovecot's settings. Run it with sudo")
+var errDovecotNeedsRoot = errors.New("only root may change Dovecot's settings. Run it with sudo")
 
-	dovecotIsAdded = fmt.Sprintf("Dovecot has Sluice's files already, in %s. To write them anew, first run %q.\n", dovecotFolder, removeDovecot)
-)
+// checkAdded looks whether files of an earlier run still work. A mail stack's update can restore or close /etc/dovecot.
+func checkAdded(ctx context.Context, h *Host, out io.Writer) error {
+	settings, err := h.Run(ctx, nil, "doveconf", "-n")
+	if err != nil {
+		return fmt.Errorf("read Dovecot's settings: %w\n%q takes Sluice's out", err, removeDovecot)
+	}
+	const again = `Run "` + removeDovecot + `", and then "sluice dovecot add"`
+	for _, name := range dovecotScripts {
+		switch {
+		case strings.Contains(settings, h.findScriptFolder()+"/"+name):
+		case strings.Contains(settings, dovecotFolder+"/"+name):
+			return fmt.Errorf("not all users can reach the scripts in %s. %s", dovecotFolder, again)
+		default:
+			return fmt.Errorf("the files in %s are not in force: Dovecot's settings do not name the script %q. %s", dovecotFolder, name, again)
+		}
+	}
+	fmt.Fprintf(out, "Dovecot has Sluice's files already, in %s. To write them anew, first run %q.\n", dovecotFolder, removeDovecot)
+	return nil
+}
 
 // ShowDovecot prints what AddDovecot would write and run.
 func ShowDovecot(ctx context.Context, h *Host, out io.Writer) error {
 	if h.has(dovecotFolder) {
-		fmt.Fprint(out, dovecotIsAdded)
-		return nil
+		return checkAdded(ctx, h, out)
 	}
 	d, err := planDovecot(ctx, h)
 	if err != nil {
@@ -308,8 +353,7 @@ func ShowDovecot(ctx context.Context, h *Host, out io.Writer) error {
 func AddDovecot(ctx context.Context, h *Host, out io.Writer) error {
 	switch {
 	case h.has(dovecotFolder):
-		fmt.Fprint(out, dovecotIsAdded)
-		return nil
+		return checkAdded(ctx, h, out)
 	case !h.IsRoot:
 		return errDovecotNeedsRoot
 	}
@@ -336,7 +380,7 @@ func AddDovecot(ctx context.Context, h *Host, out io.Writer) error {
 
 // RemoveDovecot takes out what AddDovecot has added, if anything. Dovecot's settings need not be valid.
 func RemoveDovecot(ctx context.Context, h *Host, out io.Writer) error {
-	paths := []string{dovecotInclude, dovecotFolder, dovecotCounters}
+	paths := []string{dovecotInclude, dovecotFolder, dovecotOpenFolder, dovecotCounters}
 	switch {
 	case !slices.ContainsFunc(paths, h.has):
 		return nil

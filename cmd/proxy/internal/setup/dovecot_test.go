@@ -93,6 +93,8 @@ func TestDovecotDeliversOnlyToTheSameMaildirs(t *testing.T) {
 		"another folder": {maildir, "home_mailbox = Mail/", leaves},
 		"mbox":           {maildir, "home_mailbox = Maildir", leaves},
 		"quota":          {maildir + "mail_plugins = quota\n", "", leaves},
+		"syslog":         {maildir + "log_path = syslog\n", "", takes},
+		"a log file":     {maildir + "log_path = /var/log/dovecot.log\n", "", leaves},
 		"procmail":       {maildir, "mailbox_command = procmail", leaves},
 		"virtual":        {"", "virtual_transport = virtual\nvirtual_mailbox_maps = hash:/m", "virtual mailboxes without Dovecot"},
 	} {
