@@ -19,6 +19,7 @@ import (
 func TestMove(t *testing.T) {
 	t.Parallel()
 	t.Run("postfix", func(t *testing.T) { runIsolated(t, movePostfixHosts) })
+	t.Run("exim", testEximHosts)
 }
 
 // A fate is what becomes of a probe.

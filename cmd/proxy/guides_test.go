@@ -72,7 +72,7 @@ func followPostfixGuide(t *testing.T, at smartHostPlace) (string, guidedQueue) {
 }
 
 func followEximGuide(t *testing.T, at smartHostPlace) (string, guidedQueue) {
-	blocks, secret := guideBlocks(t, "mail-servers/postfix.md", "## Exim"), writePublic(t, at.password+"\n")
+	blocks, secret := guideBlocks(t, "mail-servers/exim.md", "## Outgoing mail"), writePublic(t, at.password+"\n")
 	here := strings.NewReplacer("out.example.test", "localhost", "= 25", "= "+at.port, "= system", "= "+at.authority, "/etc/exim4/sluice-password", secret)
 	o := smtptest.EximOptions{Routers: here.Replace(blocks[0]), Transports: here.Replace(blocks[1])}
 	if at.password != "" {
