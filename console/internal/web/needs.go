@@ -207,6 +207,7 @@ func (plainSite) SyncDirectory(context.Context, string, bool) (directory.Outcome
 
 func (plainSite) ListQuestions(bool) []tenure.Question { return nil }
 func (plainSite) LastSignOut(string) tenure.SignOut    { return 0 }
+func (plainSite) AwaitsRecords() bool                  { return false }
 func (plainSite) Roles() mailboxes.Roles               { return nil }
 
 func (s plainSite) TenureOf(owner string) tenure.Tenure {

@@ -155,6 +155,10 @@ func (c *server) result(e *Endpoint, q *Call) (any, error) {
 	case have < e.Least:
 		return nil, ErrNotFound
 	}
+	actsForMailbox := e.Least > Nobody && q.Who.Mailbox != "" || strings.HasPrefix(e.Path, "/q/")
+	if actsForMailbox && c.site.AwaitsRecords() { // she may have been signed out
+		return nil, ErrIncomplete
+	}
 	if err := c.checkComplete(e); err != nil {
 		return nil, err
 	}

@@ -172,6 +172,8 @@ type Holders interface {
 	TenureOf(owner string) tenure.Tenure
 	tenure.Questions
 	SignOuts
+	// AwaitsRecords reports whether the pod has just started, and still waits for people's changes: a minute at most.
+	AwaitsRecords() bool
 	// Roles is for a mailboxes.Plan.
 	Roles() mailboxes.Roles
 }

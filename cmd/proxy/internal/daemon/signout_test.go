@@ -76,3 +76,21 @@ func TestOnlyALinkForAMailboxNeedsAStore(t *testing.T) {
 		s.wantIn(query, callAdmin(s.Proxy, "POST /-/console?"+query, "").Body.String(), want)
 	}
 }
+
+func TestSessionsWaitForTheRecordsAtAStart(t *testing.T) {
+	t.Parallel()
+	s, bucket := newStoredSite(t), storetest.NewFaulty("one")
+	s.buckets = []*storetest.Faulty{bucket}
+	s.start(0)
+	cookie := s.signIn("ann@school.test")
+	s.ask(`POST /sign-outs {"for": "ann@school.test"}`, "200 ")
+	s.stop()
+	bucket.Set(storetest.Down)
+	s.launch(0)
+	for _, request := range []string{"GET /api/v1/mail", "GET /q/link"} {
+		if got := callAdmin(s.Proxy, request, cookie).Code; got != 503 {
+			t.Errorf("%s: %d", request, got)
+		}
+	}
+	s.ask("GET /status", "200 ")
+}

@@ -27,6 +27,9 @@ func (s *Site) TenureOf(owner string) tenure.Tenure {
 // LastSignOut implements backend.SignOuts.
 func (s *Site) LastSignOut(address string) tenure.SignOut { return s.Ledger().LastSignOut(address) }
 
+// AwaitsRecords implements backend.Holders.
+func (s *Site) AwaitsRecords() bool { return s.Incomplete() && s.book.Ready() != nil }
+
 // Stamp is vault.Options.Stamp. Without the records it returns nil, and the time of the entry will decide.
 func (s *Site) Stamp(tenant, mailbox string) *tenure.Stamp {
 	if s.book.Incomplete() {
