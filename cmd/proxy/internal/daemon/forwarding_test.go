@@ -82,7 +82,11 @@ func (h *smartHost) sendFrom(client, listener, from, to, message string) string 
 			if reply := c.Do("RCPT TO:<" + to + ">"); reply[0] != '2' {
 				return "RCPT " + reply
 			}
-			return c.Data(message)
+			reply := c.Data(message)
+			if reply[0] == '2' {
+				c.Do("QUIT") // modules learn from a message after its reply, and before the next command
+			}
+			return reply
 		}
 	}
 	return ""
