@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/outgoing/signing"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/testkit/smtptest"
@@ -128,7 +129,7 @@ func TestProvidedAnswers(t *testing.T) {
 		t.Errorf("a repetition has made something: %s", again)
 	}
 	answer = ops.want(200, `PATCH /settings/tenant:shop {"tokens": [{"name": "portal", "renew": true}]}`, `"made"`,
-		`"tokens":[{"name":"portal","role":"admin","made_by":"proxy console"}]`, `"dkim":[{"domain":"shop.test","selector":"s1","algorithm":"rsa"}]`)
+		`"tokens":[{"name":"portal","role":"admin","made_by":"`+web.LinkAuthor+`"}]`, `"dkim":[{"domain":"shop.test","selector":"s1","algorithm":"rsa"}]`)
 	check(question{method: "PATCH", path: "/settings/{owner}"}, "200", answer)
 	if page := text(ops.press("/settings/tenant:shop/advanced", "setting", "tokens", "name", "second")); !strings.Contains(page, "Copy the token second now") {
 		t.Error(page)

@@ -24,7 +24,7 @@ func liveThroughUpgrade(t *testing.T) {
 	w := beginWeek(t, newDebian(t, reachFar), startInternet(t), "")
 	w.hasVault = true
 	w.write("/root/old.deb", string(must(os.ReadFile(os.Getenv(oldVariable)))))
-	w.run("apt install ./old.deb\n" + w.manual.move)
+	w.run(findCommands(t, w.run("apt install ./old.deb; sluice setup example.test --store=mail"), "Postfix has to leave"))
 	w.takeOver(w.run("sluice setup example.test --store=mail --apply </dev/null"), newBrowser(t, nil))
 	w.learn()
 	batch := w.makeBatch()[:notForwarded] // 0.4.0 forwards tagged spam

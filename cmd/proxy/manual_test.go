@@ -30,7 +30,7 @@ var (
 var foreignNames = strings.Fields(`
 	force_actions --force-conflicts --max-children --reuse-key
 	dns_sd_configs milter_headers reject_sender_login_mismatch relay_clientcerts remove_headers rules.name
-	sieve_pipe_bin_dir smtp_rcpt_timeout soft_bounce vsz_limit whitelist_from_rcvd
+	sieve_pipe_bin_dir smtp_rcpt_timeout smtp_tls_policy_maps soft_bounce vsz_limit whitelist_from_rcvd
 `)
 
 // readCode returns a page's blocks of code and its spans in backticks, each command on one line.

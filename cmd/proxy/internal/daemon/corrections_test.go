@@ -157,7 +157,9 @@ func TestReportProtectsItsReporter(t *testing.T) {
 					signIn(t, s.Proxy, "helpdesk", "college").see("POST /mail/"+again.id+"/report as=ham", "Reported")
 				},
 				func() { signIn(t, s.Proxy, "admin", "college").want(200, "DELETE /vault/"+annAtSchool) },
-				func() { ann.want(200, "POST /lists/"+annAtSchool+` {"add": {"allow": ["far.test"]}}`) },
+				func() { // the erasure has ended her session
+					signIn(t, s.Proxy, "user", annAtSchool).want(200, "POST /lists/"+annAtSchool+` {"add": {"allow": ["far.test"]}}`)
+				},
 			} {
 				s.move(first, "spam", annAtSchool)
 				again = s.want("reports.sender", farNews, annAtSchool, rand.Uint64())

@@ -31,6 +31,7 @@ func writeBySetup(t *testing.T, resolver, server string) string {
 	}
 	plan, err := setup.NewPlan(t.Context(), h, setup.Answers{Domains: []string{"school.test"}}, true, strings.NewReader(""), io.Discard)
 	if err == nil {
+		plan.Force = true // the server also stands for all other domains, so it would relay
 		err = plan.Apply(t.Context(), io.Discard)
 	}
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"sluice/cmd/proxy/internal/account"
 )
 
-// The kernel's tables of TCP sockets. Netlink would find one socket without listing all, but the unit forbids it.
+// The kernel's tables of TCP sockets. The unit forbids netlink, which would find one socket without listing all.
 const (
 	tableIPv4 = "/proc/self/net/tcp"
 	tableIPv6 = "/proc/self/net/tcp6"
