@@ -15,7 +15,7 @@ type service []string
 // The places of a service's words.
 const (
 	nameColumn, typeColumn, unprivilegedColumn = 0, 1, 3
-	programColumn                              = 7
+	processesColumn, programColumn             = 6, 7
 )
 
 // Options by which setup's own services are known.
@@ -99,8 +99,14 @@ func (p *postfix) hasLoopbackPort(address string) bool {
 // usualService stands in if master.cf has no line for port 25.
 var usualService = service(strings.Fields("smtp inet n - n - - smtpd"))
 
-// findFront returns the service that answers at the public port 25.
-func (p *postfix) findFront() service { return append(p.listPublic(), usualService)[0] }
+// findFront returns the service that answers at the public port 25. One at a private address counts last.
+func (p *postfix) findFront() service {
+	outer := slices.DeleteFunc(p.listPublic(), func(s service) bool {
+		host, _ := s.splitAddress()
+		return net.ParseIP(host).IsPrivate()
+	})
+	return slices.Concat(outer, p.listPublic(), []service{usualService})[0]
+}
 
 // findReceiver returns the smtpd that takes the mail of the public port 25, also from postscreen.
 func (p *postfix) findReceiver() service {
@@ -136,6 +142,20 @@ func (p *postfix) choosePort(h *Host) int {
 		}
 	}
 	return port
+}
+
+// leastProcesses is the least process limit at the port for Sluice: 100, Postfix's default. Sluice keeps up to 50 idle
+// sessions, each of which has a process.
+const leastProcesses = 100
+
+// formatSluicePort returns the command that gives Postfix a port for Sluice, with the options of port 25.
+func (p *postfix) formatSluicePort(address string) string {
+	s := slices.Clone(p.findReceiver())
+	limit, _ := strconv.Atoi(cmp.Or(strings.Trim(s[processesColumn], "-"), p.settings["default_process_limit"])) // 0: none
+	if limit > 0 && limit < leastProcesses {
+		s[processesColumn] = strconv.Itoa(leastProcesses)
+	}
+	return s.formatCopy(address, trustSluice)
 }
 
 // listOthersDisabled returns the services that are off, but for those of port 25.

@@ -28,7 +28,10 @@ func TestPlanSaysWhatChanges(t *testing.T) {
 		"a table of networks":    {"mynetworks = cidr:/n", "2525 inet n - y - - smtpd", "'2526/inet=", "'2525/inet="},
 		"a pattern":              {"relay_domains = .a.test b.test", "", "b.test, .a.test\n", ".b.test"},
 		"own loopback service":   {"", "localhost:smtp inet n - y - - smtpd", "disable=smtp/inet'", loopbackMark},
-		"a second address":       {"", "192.0.2.9:25 inet n - y - - smtpd -o smtpd_milters=m", "no longer apply: smtpd -o smtpd_milters=m", "disable=smtp/inet'"},
+		"a second address":       {"", "192.0.2.9:25 inet n - y - - smtpd -o smtpd_milters=m", "no longer apply: smtpd -o smtpd_milters=m", "postconf"},
+		"few processes":          {"default_process_limit = 5", "", "10025 inet n - y - 100 smtpd", ":25 inet n - y - 100"},
+		"only IPv6":              {"inet_protocols = ipv6", "", "would not start", "postconf"},
+		"only IPv4":              {"inet_protocols = ipv4", "", "only by IPv4", "[::1]"},
 		"a filter's return port": {"", "127.0.0.1:10025 inet n - y - - smtpd", "127.0.0.1:10035", "127.0.0.1:10025"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -42,6 +45,14 @@ func TestPlanSaysWhatChanges(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPortForOtherHostsKeepsItsAddress(t *testing.T) {
+	h := newHost(t)
+	h.installPostfix("")
+	h.outputs["postconf -M"] = "10.0.0.1:smtp inet n - y - - smtpd\n192.0.2.1:smtp inet n - y - - smtpd\n"
+	h.outputs["postconf -Px"] = "mynetworks = 10.0.0.0/8"
+	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "'192.0.2.1:2525/inet=")
 }
 
 // movePostfix gives the host a Postfix that has left port 25 by the commands of 0.8.0, for the port of a server.
@@ -96,7 +107,7 @@ func TestHostThatIsSetUpKeepsItsPorts(t *testing.T) {
 }
 
 func TestRelayhostIsNotProposedWhereItWouldHarm(t *testing.T) {
-	for _, setting := range []string{"smtp_tls_security_level = secure", "out/unix/smtp_bind_address = 192.0.2.9"} {
+	for _, setting := range []string{"smtp_tls_security_level = secure", "relay_domains = backup.test", "out/unix/smtp_bind_address = 192.0.2.9"} {
 		t.Run(setting[:10], func(t *testing.T) {
 			h := newHost(t)
 			h.movePostfix(h.server)

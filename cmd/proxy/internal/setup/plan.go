@@ -85,7 +85,8 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	p.isWritten = earlier != nil && earlier.formatLine() == a.formatConfigLine()
 	exchangers, err := p.resolver.LookupMX(ctx, a.Domains[0])
 	if assemble.IsUnanswered(err) {
-		return nil, fmt.Errorf("the DNS does not answer (%w), and no mail can be checked without it. Correct /etc/resolv.conf, or start the resolver that it names. Nothing was changed", err)
+		return nil, fmt.Errorf("the DNS does not answer (%w), and no mail can be checked without it. Correct /etc/resolv.conf, or start the resolver that it names. "+
+			`If Postfix has left port 25 already, "sluice setup --way-back" undoes that. Nothing was changed`, err)
 	}
 	p.postfix = readPostfix(ctx, h)
 	p.findServer(ctx, exchangers)
@@ -252,7 +253,7 @@ func (p *Plan) planPostfix(ctx context.Context) {
 	} else {
 		p.server = server{Address: loopback(port), TLS: "none", Identity: xclient}
 		p.server.Size, _ = strconv.ParseInt(p.postfix.readIncoming("message_size_limit"), 10, 64)
-		p.move = []string{p.postfix.findReceiver().formatCopy(p.server.Address, trustSluice)}
+		p.move = []string{p.postfix.formatSluicePort(p.server.Address)}
 	}
 	if !p.isWritten {
 		p.surveyPostfix(ctx)

@@ -42,6 +42,9 @@ func (p *Plan) checkPorts(ctx context.Context) {
 		mustLeave = p.checkPort25(ctx) || mustLeave
 		p.checkOtherPorts(ctx)
 	}
+	for _, address := range p.listKeptAddresses() { // one of the commands may have been left out
+		mustLeave = mustLeave || !p.isWritten && !p.postfix.hasLoopbackPort(address)
+	}
 	if mustLeave || len(p.move) > 0 {
 		p.sharesPort = p.sharesPort || !p.isWritten // a host that is set up keeps its ports
 		p.move = append(p.move, p.postfix.listLeave(p.listKeptAddresses())...)
@@ -50,6 +53,9 @@ func (p *Plan) checkPorts(ctx context.Context) {
 		p.notef("Programs on this host keep localhost:25, where Postfix still answers. Their mail is not filtered, nor is mail that fetchmail or a tunnel brings there. Sluice answers at 127.0.0.2.")
 	} else if p.isBehind {
 		p.notef("Programs that log in at port 25 of this host, or send to other domains there, have to use %s or port 587 instead.", p.server.Address)
+	}
+	if p.chooseMailAddress() != ":25" && !p.isWritten {
+		p.notef("Sluice takes mail only by IPv4, as the Postfix of this host has no IPv6 (inet_protocols).")
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -87,10 +88,18 @@ func listServers(ctx context.Context, resolver upstream.Resolver, rt *policy.Rou
 	return all
 }
 
+// postmastersWait is how long a server is asked about further domains: 30 s. Postfix slows down after a hundred, and
+// during the setup port 25 is closed meanwhile.
+const postmastersWait = 30 * time.Second
+
 // offerPostmasters returns one server's refusals, except for "no such mailbox": many domains have no postmaster.
 func offerPostmasters(ctx context.Context, servers *upstream.Servers, settings *upstream.Settings, server string, domains []routedDomain) (found []RecipientProblem) {
-	for _, d := range domains {
+	began := time.Now()
+	for i, d := range domains {
 		to := "postmaster@" + d.name
+		if time.Since(began) > postmastersWait {
+			return append(found, RecipientProblem{server, to, true, fmt.Sprintf("it was asked about only %d of %d domains, as that took over %s", i, len(domains), postmastersWait)})
+		}
 		reply, err := offerRecipient(ctx, servers, settings, d.route, wire.PathOf("postmaster", d.name), postmasterTries)
 		if err != nil {
 			return append(found, RecipientProblem{server, to, true, explainSilence("whether it accepts mail for "+d.name, err)})

@@ -21,6 +21,8 @@ func (p *Plan) findRelayObstacle() string {
 		return "relayhost"
 	case slices.Contains([]string{"dane-only", "fingerprint", "verify", "secure"}, s["smtp_tls_security_level"]):
 		return "smtp_tls_security_level" // it would not accept the certificate for 127.0.0.1
+	case s["relay_domains"] != "" && !strings.Contains(strings.TrimSuffix(s["relay_transport"], ":"), ":"):
+		return "relay_domains" // without a next hop, their mail would go to Sluice and back
 	case len(p.listSourceAddresses()) > 0 && len(slices.DeleteFunc(slices.Clone(p.host.Addresses), netip.Addr.Is6)) > 1:
 		return "source address" // Sluice may send from another one, which SPF does not name
 	}
@@ -51,7 +53,7 @@ func (p *Plan) formatSending() string {
 			p.hostname, p.relay, relayPassword)
 	}
 	if setting := p.findRelayObstacle(); setting != "" {
-		return "Postfix keeps its " + setting + ", so its mail is not signed:\n   see " + manual + "/outgoing.md.\n"
+		return "Because of Postfix's " + setting + ", its mail is not signed:\n   see " + manual + "/install.md#let-postfix-send-through-sluice.\n"
 	}
 	return "Let Postfix send through Sluice, which signs its mail:\n" +
 		formatCommands(`[ -n "$(postconf -h relayhost)" ] || postconf -e `+quoteWord("relayhost="+p.relayhost()), "postfix reload")

@@ -154,6 +154,9 @@ func (p *Plan) formatLater() (text string) {
 		back = append(back, p.postfix.listReturn(p.server.Address)...)
 	} else {
 		back = slices.Insert(back, 0, redirectFirst)
+		if p.sharesPort && p.postfix != nil {
+			back = append(back, p.postfix.listReturn("")...)
+		}
 	}
 	if p.host.has(dovecotFolder) {
 		back = append(back, removeDovecot)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"regexp"
@@ -21,6 +22,8 @@ var changedSettings = []struct {
 	{"smtpd_upstream_proxy_protocol", regexp.MustCompile(`haproxy`), true, behindBalancer},
 	{"postscreen_upstream_proxy_protocol", regexp.MustCompile(`haproxy`), true, behindBalancer},
 	{"smtpd_tls_req_ccert", regexp.MustCompile(`(?i)yes`), true, "Sluice cannot pass on a client's certificate, so no mail would arrive. Turn that setting off for port 25."},
+	{"inet_protocols", regexp.MustCompile(`^ipv6$`), true, "Without IPv4 it cannot listen at 127.0.0.1, and would not start. Set that to all."},
+	{"inet_interfaces", regexp.MustCompile(`^(loopback-only|localhost)$`), false, "It is limited to this host, but Sluice will take mail from everywhere."},
 	{"smtpd_sasl_auth_enable", regexp.MustCompile(`(?i)yes`), false, "Sluice offers no login at port 25. Clients on other hosts that log in there have to use port 587."},
 	{"", regexp.MustCompile(`permit_tls_\w*clientcerts|check_ccert_access`), false, "Sluice cannot pass on a client's certificate. Clients that rely on theirs need another port."},
 	{"", regexp.MustCompile(`permit_mx_backup`), false, `Name the domains for which this host is a backup MX after "sluice setup". Mail for others waits in shadow mode, and is rejected after it.`},
@@ -41,7 +44,7 @@ func (p *Plan) surveyPostfix(ctx context.Context) {
 	for _, c := range changedSettings {
 		text, say := all, p.notef
 		if c.setting != "" {
-			text = pf.readIncoming(c.setting) + " " + pf.settings[pf.findFront().key()+"/"+c.setting]
+			text = cmp.Or(pf.settings[pf.findFront().key()+"/"+c.setting], pf.readIncoming(c.setting))
 		}
 		if c.isRisk {
 			say = p.riskf
@@ -97,7 +100,7 @@ func (p *Plan) surveyServices() {
 	}
 	for _, s := range p.postfix.listPublic() {
 		if !slices.Equal(s[programColumn:], front[programColumn:]) {
-			p.notef("All mail gets the options that %s has in master.cf. Those of %s no longer apply: %s", front.key(), s.key(), strings.Join(s[programColumn:], " "))
+			p.riskf("All mail would get the options that %s has in master.cf. Those of %s no longer apply: %s. Give both the same, or move one to another port.", front.key(), s.key(), strings.Join(s[programColumn:], " "))
 		}
 	}
 }
@@ -116,9 +119,11 @@ func (p *Plan) surveyNetworks() {
 	for p.postfix.findService(port) != nil || p.host.isTaken(fmt.Sprint(":", port)) {
 		port++
 	}
-	command := p.postfix.findReceiver().formatCopy(fmt.Sprint(port), "smtpd_client_restrictions=permit_mynetworks,reject")
-	p.notef("Postfix has %s in mynetworks. These clients can no longer relay at port 25: their mail waits in shadow mode, and is rejected after it. "+
-		"If they need to, first point them to a port of their own:\n%s", strings.Join(others, ", "), strings.TrimRight(formatCommands(command, "postfix reload"), "\n"))
+	host, _ := p.postfix.findFront().splitAddress() // its options may be safe only there
+	address := strings.TrimPrefix(net.JoinHostPort(host, fmt.Sprint(port)), ":")
+	command := p.postfix.findReceiver().formatCopy(address, "smtpd_client_restrictions=permit_mynetworks,reject")
+	p.notef("Postfix has %s in mynetworks. Sluice does not relay for these clients: such mail waits in shadow mode, and is rejected after it. "+
+		"If they relay, or name recipients without a domain, first point them to a port of their own:\n%s", strings.Join(others, ", "), strings.TrimRight(formatCommands(command, "postfix reload"), "\n"))
 }
 
 var stopsMail = regexp.MustCompile(`(?i)^(DISCARD|REJECT|HOLD|REDIRECT)\b`)

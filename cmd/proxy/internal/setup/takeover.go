@@ -38,7 +38,11 @@ func (h *Host) isOwn(address string) bool {
 	return isLoopback(host) || slices.Contains(h.Addresses, ip)
 }
 
-var namesTLS = regexp.MustCompile(`(?i)TLS|encrypt`)
+var namesTLS = regexp.MustCompile(`(?i)\b(START)?TLS\b|encrypt`)
+
+func demandsTLS(r wire.Reply) bool {
+	return r.Class() > 2 && !bounce.IsNoMailbox(r, bounce.AtRCPT) && namesTLS.MatchString(bounce.FormatReply(r))
+}
 
 // checkTakeover asks the server what it would do with mail from Sluice, if that mail begins to flow with the start.
 // Elsewhere the administrator can still read the result of "check-config --connect" before the MX moves.
@@ -53,7 +57,7 @@ func (p *Plan) checkTakeover(ctx context.Context) {
 	domain := p.answers.Domains[0]
 	postmaster := wire.PathOf("postmaster", domain)
 	reply, err := p.offer(ctx, s, postmaster, postmasterTries)
-	if s.TLS == "none" && reply.Class() > 2 && namesTLS.MatchString(bounce.FormatReply(reply)) {
+	if s.TLS == "none" && demandsTLS(reply) {
 		p.requireTLS()
 		s.TLS = p.server.TLS
 		reply, err = p.offer(ctx, s, postmaster, postmasterTries)
@@ -61,6 +65,8 @@ func (p *Plan) checkTakeover(ctx context.Context) {
 	switch {
 	case err != nil && len(p.move) == 0:
 		p.riskf("The mail server %s may refuse all mail from Sluice: %s.", s.Address, explainSilence("whether it accepts mail for "+domain, err))
+	case demandsTLS(reply):
+		p.riskf("The mail server %s says %q, so no mail would arrive. Sluice has not completed a handshake with it. Check its certificate, and allow TLS 1.2 or later.", s.Address, bounce.FormatReply(reply))
 	case reply.Class() == 5 && !bounce.IsNoMailbox(reply, bounce.AtRCPT):
 		p.riskf("The mail server %s refuses postmaster@%s with %q, so all mail may bounce. %s The test has the null sender and greets as %s, which some servers refuse on purpose.",
 			s.Address, domain, bounce.FormatReply(reply), admissions[s.provider()], p.hostname)

@@ -37,6 +37,9 @@ func PrintWayBack(ctx context.Context, h *Host, out io.Writer) error {
 	}
 	switch {
 	case len(undo) > 0:
+		if a := readAnswers(h.path(ConfigFile)); a != nil && a.Server != "" && !h.isOwn(a.Server) {
+			commands = slices.Insert(commands, 0, redirectFirst)
+		}
 		fmt.Fprintf(out, "Postfix depends on Sluice: without it, mail waits, and bounces after some days. The way back, as root:\n%s", formatCommands(slices.Concat(commands, undo, junk)...))
 	case len(commands) > 0:
 		fmt.Fprintf(out, "The way back, as root:\n%s", formatCommands(slices.Concat([]string{redirectFirst}, commands, junk)...))
