@@ -136,8 +136,8 @@ type digest struct {
 	early   bool // it is not at a planned time (early.go)
 }
 
-// letter returns the template data for a digest.
-func (d *Desk) letter(g *digest) *letter {
+// letter returns the template data for a digest. to is the address of its reader.
+func (d *Desk) letter(g *digest, to string) *letter {
 	laid := layOut(g.held, &g.plan)
 	n, zone, look := len(g.held)-laid.sure, cmp.Or(g.plan.Zone, time.UTC), g.plan.Brand
 	l := &letter{
@@ -152,7 +152,7 @@ func (d *Desk) letter(g *digest) *letter {
 		l.More = l.Count("{n} more are held.", laid.more)
 	}
 	// The links also lead to the messages without a row, which no later digest lists.
-	t, mayList := d.makeToken(g), d.site.MayList(g.mailbox)
+	t, mayList := d.makeToken(g, to), d.site.MayList(g.mailbox)
 	if laid.sure > 0 {
 		l.Sure, l.SureLink = l.Count("{n} more are almost certainly spam.", laid.sure), l.URL+d.pathToSure(t, 0)
 	}

@@ -5,16 +5,19 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/backend"
+	"sluice/policy"
 )
 
 // linkPurpose is the purpose for sealing links (package seal).
 const linkPurpose = "held mail"
 
-// stampedPurpose is that of a token with 8 bytes in front, its signOut. It ends with the version of the format.
+// stampedPurpose is that of a token with this in front: its signOut as a varint, its reader, and a line feed. To keep
+// links short, a reader at the mailbox's domain ends with the @. The purpose ends with the version of the format.
 const stampedPurpose = "held mail 2"
 
 // anyReach is the reach of a token whose field is full: 100 years.
@@ -36,8 +39,10 @@ type token struct {
 	reach   time.Duration
 	key     uint64
 	mailbox string
-	// signOut is set only if the digest was due before that and written after it, as 0.8.0 cannot open such a token.
+	// signOut is set only if there is a reader, or if the digest was due before a sign-out and written after it, as 0.8.0
+	// cannot open such a token.
 	signOut *tenure.SignOut
+	reader  string // the mailbox that got the link, if that is another
 }
 
 const tokenHead = 4 + 2 + 8
@@ -51,22 +56,29 @@ func (d *Desk) pathToSure(t token, place int) string {
 	return backend.Deliver.Path(d.sealToken(t))
 }
 
-// makeToken returns the token of a digest, without a key.
-func (d *Desk) makeToken(g *digest) token {
+// makeToken returns the token of a digest that goes to an address, without a key.
+func (d *Desk) makeToken(g *digest, to string) token {
 	t := token{due: g.due, reach: max(g.due.Sub(g.held[len(g.held)-1].Time), 0), mailbox: g.mailbox}
-	if last := d.findSignOut(g.mailbox); last.Ends(nil, g.due.Truncate(time.Minute)) {
+	if reader := d.Site.Mailbox(to); to != g.mailbox && reader != g.mailbox {
+		t.reader = reader
+	}
+	if last := d.findSignOut(t); t.reader != "" || last.Ends(nil, g.due.Truncate(time.Minute)) {
 		t.signOut = &last
 	}
 	return t
 }
 
-// findSignOut returns the latest sign-out of a mailbox and of those who get its digests, who all have the same links.
-func (d *Desk) findSignOut(mailbox string) tenure.SignOut {
+// findSignOut returns the latest sign-out of a token's mailbox and of its reader. 0.8.0 named no reader, so without one
+// all count who get the digests now.
+func (d *Desk) findSignOut(t token) tenure.SignOut {
 	if d.signOuts == nil {
 		return 0
 	}
-	last := d.signOuts.LastSignOut(mailbox)
-	for _, reader := range listReaders(mailbox, d.Site.Plan(mailbox)) {
+	last := d.signOuts.LastSignOut(t.mailbox)
+	if t.reader != "" {
+		return max(last, d.signOuts.LastSignOut(t.reader))
+	}
+	for _, reader := range listReaders(t.mailbox, d.Site.Plan(t.mailbox)) {
 		last = max(last, d.signOuts.LastSignOut(d.Site.Mailbox(reader)))
 	}
 	return last
@@ -76,7 +88,12 @@ func (d *Desk) sealToken(t token) string {
 	if t.signOut == nil {
 		return d.Keys.SealText(linkPurpose, t.append(nil))
 	}
-	return d.Keys.SealText(stampedPurpose, t.append(binary.BigEndian.AppendUint64(nil, uint64(*t.signOut))))
+	reader := t.reader
+	if local, ok := strings.CutSuffix(reader, "@"+policy.DomainOf(t.mailbox)); ok {
+		reader = local + "@"
+	}
+	stamp := append(binary.AppendVarint(nil, int64(*t.signOut)), reader+"\n"...)
+	return d.Keys.SealText(stampedPurpose, t.append(stamp))
 }
 
 func (d *Desk) openToken(text string) (t token, ok bool) {
@@ -84,11 +101,16 @@ func (d *Desk) openToken(text string) (t token, ok bool) {
 		return readToken(plain)
 	}
 	plain, ok := d.Keys.OpenText(stampedPurpose, text)
-	if !ok || len(plain) < 8 {
+	signOut, size := binary.Varint(plain)
+	if !ok || size <= 0 {
 		return t, false
 	}
-	t, ok = readToken(plain[8:])
-	t.signOut = new(tenure.SignOut(binary.BigEndian.Uint64(plain)))
+	reader, rest, _ := strings.Cut(string(plain[size:]), "\n")
+	t, ok = readToken([]byte(rest))
+	if strings.HasSuffix(reader, "@") {
+		reader += policy.DomainOf(t.mailbox)
+	}
+	t.signOut, t.reader = new(tenure.SignOut(signOut)), reader
 	return t, ok
 }
 
@@ -164,7 +186,7 @@ func (t *token) lists(h *Held) bool {
 // signed out since.
 func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err error) {
 	t, ok := d.openToken(text)
-	if !ok || d.Now().After(t.due.Add(min(d.longestHold(), tenure.SignOutLife))) || d.findSignOut(t.mailbox).Ends(t.signOut, t.due) {
+	if !ok || d.Now().After(t.due.Add(min(d.longestHold(), tenure.SignOutLife))) || d.findSignOut(t).Ends(t.signOut, t.due) {
 		return l, false, nil
 	}
 	l.Mailbox, l.OfSure = t.mailbox, t.key < sureKeys

@@ -120,10 +120,36 @@ type signOuts map[string]tenure.SignOut
 func (s signOuts) LastSignOut(address string) tenure.SignOut { return s[address] }
 
 func TestLinkEndsWithItsReader(t *testing.T) {
+	w := newWorld(t, clockAt(at("15 08:00")))
+	readers := []string{tom, "tom@old-school.test"}
+	w.plan = func(string) Plan { return Plan{At: []string{"08:00"}, Members: readers} }
+	w.hold(at("14 09:00"), ann, "photos")
+	d := w.desk("pod-1")
+	d.signOuts = signOuts{tom: 1}
+	d.round(t.Context(), at("15 08:00"))
+	for _, present := range [][]string{readers, nil} {
+		w.plan = func(string) Plan { return Plan{Members: present} }
+		for i, reader := range readers {
+			token := regexp.MustCompile(`Deliver: \S+/q/(\S+)`).FindStringSubmatch(plainText(t, w.sent[i].text))[1]
+			for _, who := range []string{ann, readers[0], readers[1]} {
+				d.signOuts = signOuts{tom: 1, who: tenure.SignOut(at("15 08:30").UnixMicro())}
+				if _, ok, _ := d.Open(t.Context(), token); ok == (who == ann || who == reader) {
+					t.Errorf("readers %v, %s is signed out: the link of %s works: %t", present, who, reader, ok)
+				}
+			}
+		}
+	}
+}
+
+func TestLinkWithoutAReaderEndsWithThePresentOnes(t *testing.T) {
 	w := newWorld(t, clockAt(at("15 09:00")))
-	w.plan = func(string) Plan { return Plan{At: []string{"08:00"}, To: tom} }
+	w.plan = func(string) Plan { return Plan{At: []string{"08:00"}} }
 	w.hold(at("14 09:00"), ann, "photos")
 	token, d := sendDigest(t, w)[0], w.desk("pod-1")
+	if _, ok := d.Keys.OpenText(linkPurpose, token); !ok {
+		t.Error("0.8.0 cannot open the link of an ordinary digest")
+	}
+	w.plan = func(string) Plan { return Plan{To: tom} }
 	for _, c := range []struct {
 		who, when string
 		works     bool

@@ -19,13 +19,13 @@ func listReaders(mailbox string, p Plan) []string {
 // has taken it, or refused it for good. It is deferred only if nobody has got it: the others would get it
 // again.
 func (r *round) deliverToReaders(ctx context.Context, g *digest) (sent, deferred bool) {
-	letter, taken := r.letter(g), false
+	taken := false
 	for _, reader := range listReaders(g.mailbox, g.plan) {
 		to, err := policy.ParseMailbox(reader)
 		if err != nil { // the address was checked when it was set
 			continue
 		}
-		message, err := r.write(g, letter, reader)
+		message, err := r.write(g, r.letter(g, reader), reader)
 		if err != nil {
 			r.Log.Error("digest not written", "error", err)
 			continue

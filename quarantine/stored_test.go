@@ -167,7 +167,7 @@ func TestDigestDoesNotCallUndeliveredMailSpam(t *testing.T) {
 	spam, failed := Held{Rule: "learned.score"}, Held{Rule: "spool.expired", entry: new(vault.Entry)}
 	for _, held := range [][]Held{{spam}, {failed}, {spam, failed}} {
 		var text, html strings.Builder
-		l := d.letter(&digest{mailbox: ann, plan: d.Site.Plan(ann), held: held})
+		l := d.letter(&digest{mailbox: ann, plan: d.Site.Plan(ann), held: held}, ann)
 		if err := errors.Join(asText.Execute(&text, l), asHTML.Execute(&html, l)); err != nil {
 			t.Fatal(err)
 		}
