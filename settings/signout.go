@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"slices"
 	"strings"
 
 	lists "sluice/internal/tenant/mailboxes"
@@ -57,11 +58,23 @@ func (s *clearing) signOut(mailbox string) {
 	if in == nil || err != nil {
 		return
 	}
-	for _, other := range in.AliasesThrough(m) {
-		address := string(other.AppendAddress(nil))
-		mayBeOldName := s.book.isAlias(address) || s.book.mailboxDeed(address).Renamed != nil
-		if mayBeOldName && in.TenantOf(other.Domain) == in.TenantOf(m.Domain) {
+	names := []string{mailbox}
+	add := func(address string) {
+		if in.TenantOf(policy.DomainOf(address)) == in.TenantOf(m.Domain) {
+			names = append(names, address)
 			s.endSessions(address)
+		}
+	}
+	for _, other := range in.AliasesThrough(m) {
+		if address := string(other.AppendAddress(nil)); s.book.isAlias(address) || s.book.mailboxDeed(address).Renamed != nil {
+			add(address)
+		}
+	}
+	for i := 0; i < len(names); i++ {
+		for _, old := range s.book.mailboxDeed(names[i]).Formerly {
+			if s.book.mailboxDeed(old).Left && !slices.Contains(names, old) { // otherwise it is somebody else's by now
+				add(old)
+			}
 		}
 	}
 }
