@@ -229,11 +229,15 @@ func (c *consoleCommand) Run(a *app) error {
 	if c.For != "" || c.As != "operator" {
 		return errors.New("--sign-out prints no link, so it goes with neither --as nor --for")
 	}
-	var done struct{ For string }
+	var done struct{ For, Warning string }
 	if _, err := c.api(a, http.MethodPost, "/sign-outs", nil, map[string]string{"for": *c.SignOut}, &done); err != nil {
 		return err
 	}
-	return a.print("Ended all sessions and links of " + done.For + ".\n")
+	text := "Ended all sessions and links of " + done.For + ".\n"
+	if done.Warning != "" {
+		text += "Warning: " + done.Warning + "\n"
+	}
+	return a.print(text)
 }
 
 type exportCommand struct {

@@ -106,6 +106,14 @@ func TestVaultCareAndEraseCommands(t *testing.T) {
 	wantCommand(t, "vault erase care"+admin, exitFailed, "", "not the address of a mailbox")
 }
 
+func TestSignOutCommandPrintsTheWarning(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"for": "ann@y.test", "warning": "Check it."}`)
+	}))
+	defer server.Close()
+	wantCommand(t, "console --sign-out ann@y.test --admin "+server.Listener.Addr().String(), exitDone, "ann@y.test.\nWarning: Check it.\n", "")
+}
+
 func TestHeldCommandsReadAllPages(t *testing.T) {
 	pages := map[string]string{
 		"":  `{"held": [{"id": "both", "rcpt": "ann@y.test"}], "next": "2"}`,

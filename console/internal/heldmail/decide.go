@@ -1,6 +1,7 @@
 package heldmail
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 
@@ -31,6 +32,11 @@ func (c *Pages) Treat(q *web.Call, rcpt, id, act string, o quarantine.Options) (
 	return held, answer, err
 }
 
+var errNoSuchCopy = &web.Failure{
+	Status: http.StatusNotFound,
+	Text:   "Nothing was deleted, as this mailbox has no copy with that id. The id is in the URL of the copy’s page in the console.",
+}
+
 // DeleteCopy deletes a mailbox's copy of a message, which it returns. Only admins and operators may: copies are there to
 // undo what a user, or the thief of a password, has deleted.
 func (c *Pages) DeleteCopy(q *web.Call, rcpt, id string) (held quarantine.Held, answer quarantine.Answer, err error) {
@@ -39,6 +45,8 @@ func (c *Pages) DeleteCopy(q *web.Call, rcpt, id string) (held quarantine.Held, 
 	}
 	mail := c.MailFor(q.Who)
 	switch held, err = mail.getFrom(q.Context(), CopyShelf, rcpt, id); {
+	case errors.Is(err, errNotStored), errors.Is(err, web.ErrNotFound):
+		err = errNoSuchCopy
 	case err != nil:
 	case !mail.Administers(held.Rcpt):
 		err = web.ErrForbidden

@@ -104,7 +104,7 @@ func (c *Pages) erase(q *web.Call) (any, error) {
 	}
 	page.Removed = page.describeRemoved()
 	if page.SignedOut {
-		page.Removed += " The mailbox’s sessions and links have ended."
+		page.Removed += " The sessions and links of this address have ended."
 	}
 	switch {
 	case page.HasErased(), !page.Outside, readHolder(q) != "": // scripts may repeat the erasure of a mailbox
@@ -126,7 +126,7 @@ func (c *Pages) erasePerson(q *web.Call, p vaultaccess.Person, page *Erasure) (e
 	if isMailbox {
 		mail.recordErasure(q, p)
 	}
-	if p.Present && !page.Lent && !page.Outside { // the holder of an alias is a colleague
+	if p.Present && !page.Outside {
 		if page.SignedOut = c.gate.SignOut(q, p.Address) == nil; !page.SignedOut {
 			page.Silent = append(page.Silent, "The sessions")
 			page.Remains = "The sessions and links of this mailbox could not be ended. Erase once more later.\n" + page.Remains

@@ -41,11 +41,13 @@ func (v *View) MaySignOut(owner string) bool {
 // visitor's rights: permit cannot, as staff may be at foreign domains.
 func (c *Gate) SignOut(q *Call, mailbox string) error {
 	record := settings.Change{Owner: mailbox, Kind: tenure.SignedOut, Name: mailbox, Value: "yes"}
-	if _, ours := c.setup.TenantOf(mailbox); !ours {
+	if home, ours := c.setup.TenantOf(mailbox); !ours {
 		record.Owner = policy.Everybody
 		if tenants := slices.Sorted(maps.Keys(c.rights.holderAt(mailbox).Tenants)); len(tenants) > 0 {
 			record.Owner = policy.TenantOwner + tenants[0]
 		}
+	} else if c.setup.RecordOwner(mailbox) != mailbox { // or the record would be the colleague's
+		record.Owner = policy.TenantOwner + home
 	}
 	return c.savePermitted(q, []settings.Change{record}, nil)
 }

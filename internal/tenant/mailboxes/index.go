@@ -297,6 +297,14 @@ func (x *Index) Decides(tenant, domain string, tenantOf func(domain string) stri
 	return !has || current && counts[Directory] > 0
 }
 
+// HasList reports whether a tenant's list has any address.
+func (x *Index) HasList(tenant string) bool {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	s := x.tenants[tenant]
+	return s != nil && len(s.domains) > 0
+}
+
 // HasRoles reports whether an entry of a tenant gives a role.
 func (x *Index) HasRoles(tenant string) bool {
 	x.mu.RLock()

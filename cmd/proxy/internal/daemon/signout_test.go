@@ -94,3 +94,58 @@ func TestSessionsWaitForTheRecordsAtAStart(t *testing.T) {
 	}
 	s.ask("GET /status", "200 ")
 }
+
+func TestLeaverIsSignedOutWithoutHerColleague(t *testing.T) {
+	t.Parallel()
+	s := newStoredSite(t)
+	s.start(0)
+	colleague := s.signIn("col@school.test")
+	for request, answer := range map[string]string{
+		"DELETE /vault/ann@school.test":                "have ended",
+		`POST /sign-outs {"for": "ann@school.test"}`:   "which was not signed out",
+		`POST /sign-outs {"for": "Ann+x@school.test"}`: `"for":"ann@school.test"`,
+	} {
+		hers := s.signIn("ann@school.test")
+		s.ask(`PATCH /settings/tenant:school {"aliases": {"ann@school.test": "col@school.test"}}`, "200 ")
+		s.ask(request, "200 ", answer)
+		s.ask(`PATCH /settings/tenant:school {"aliases": {}}`, "200 ")
+		s.wantSession("the leaver after "+request, hers, 401)
+		s.wantSession("the colleague after "+request, colleague, 200)
+	}
+	s.ask("GET /changes", `"owner":"tenant:school","kind":"sign_out"`)
+}
+
+func TestSignOutWarnsOfADoubtfulAddress(t *testing.T) {
+	t.Parallel()
+	s := newStoredSite(t)
+	s.start(0)
+	const edit, noWarning = "POST /mailboxes/tenant:school ", `.test"}`
+	s.ask(`POST /sign-outs {"for": "any@school.test"}`, noWarning)
+	s.ask(edit+`{"add": [{"address": "a@school.test", "addresses": ["a2@school.test"]}, {"address": "b@school.test"}]}`, "200 ")
+	s.ask(edit+`{"remove": ["b@school.test"]}`, "200 ")
+	for address, answer := range map[string]string{
+		"A@school.test": noWarning, "b@school.test": noWarning, "a2@school.test": "leads to this mailbox",
+		"typo@school.test": "spelling", "a@shcool.test": "spelling",
+	} {
+		s.ask(`POST /sign-outs {"for": "`+address+`"}`, "200 ", answer)
+	}
+}
+
+func TestSignOutReachesAnOldNameThatNobodyHas(t *testing.T) {
+	t.Parallel()
+	s := newStoredSite(t)
+	s.start(0)
+	const add = `POST /mailboxes/tenant:school {"add": [{"address": `
+	for old, isReused := range map[string]bool{"a@school.test": false, "b@school.test": true} {
+		s.ask(add+`"`+old+`"}]}`, "200 ")
+		s.ask(add+`"new-`+old+`", "addresses": ["`+old+`"]}]}`, "200 ")
+		s.ask(add+`"new-`+old+`", "addresses": []}]}`, "200 ")
+		if isReused {
+			s.ask(add+`"`+old+`"}]}`, "200 ")
+		}
+		s.ask(`POST /sign-outs {"for": "new-`+old+`"}`, "200 ")
+		if isOut := s.site.LastSignOut(old) != 0; isOut == isReused {
+			t.Errorf("%s is signed out: %t", old, isOut)
+		}
+	}
+}
