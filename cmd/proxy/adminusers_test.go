@@ -17,7 +17,7 @@ func TestCheckConfigSaysWhoOperates(t *testing.T) {
 		code                 int
 		want                 string // in the first line
 	}{
-		{"", "", exitDone, `note: Every account of this host can operate Sluice. Write 'users: [root, "@sluice-keys"]'`},
+		{"", "", exitDone, `note: Without admin.users, every account of this host can operate Sluice. Write 'users: [root, "@sluice-keys"]'`},
 		{"", "192.0.2.1", exitDone, "good"},
 		{"admin: {address: none}", "", exitDone, "good"},
 		{"admin: {users: []}", "", exitDone, "good"},

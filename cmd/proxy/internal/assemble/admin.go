@@ -12,7 +12,7 @@ import (
 const keysGroup = "@sluice-keys"
 
 // AdminUsersAdvice is what check-config and the status say if LacksAdminUsers.
-const AdminUsersAdvice = `Every account of this host can operate Sluice. Write 'users: [root, "` + keysGroup + `"]' under "admin"`
+const AdminUsersAdvice = `Without admin.users, every account of this host can operate Sluice. Write 'users: [root, "` + keysGroup + `"]' under "admin"`
 
 // LacksAdminUsers reports whether the other accounts of a host are operators. A pod has none, and neither has the image,
 // which lacks /etc/passwd.
