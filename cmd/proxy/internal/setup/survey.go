@@ -17,13 +17,13 @@ var changedSettings = []struct {
 	setting  string // of the public port 25; "": its restrictions
 	value    *regexp.Regexp
 	isRisk   bool
-	sentence string // after the setting's name, or after the restriction's
+	sentence string // after what was found
 }{
 	{"smtpd_upstream_proxy_protocol", regexp.MustCompile(`haproxy`), true, behindBalancer},
 	{"postscreen_upstream_proxy_protocol", regexp.MustCompile(`haproxy`), true, behindBalancer},
 	{"smtpd_tls_req_ccert", regexp.MustCompile(`(?i)yes`), true, "Sluice cannot pass on a client's certificate, so no mail would arrive. Turn that setting off for port 25."},
 	{"inet_protocols", regexp.MustCompile(`^ipv6$`), true, "Without IPv4 it cannot listen at 127.0.0.1, and would not start. Set that to all."},
-	{"inet_interfaces", regexp.MustCompile(`^(loopback-only|localhost)$`), false, "It is limited to this host, but Sluice will take mail from everywhere."},
+	{"inet_interfaces", regexp.MustCompile(`^(loopback-only|localhost)$`), false, "Unlike it, Sluice will take mail from everywhere."},
 	{"smtpd_sasl_auth_enable", regexp.MustCompile(`(?i)yes`), false, "Sluice offers no login at port 25. Clients on other hosts that log in there have to use port 587."},
 	{"", regexp.MustCompile(`permit_tls_\w*clientcerts|check_ccert_access`), false, "Sluice cannot pass on a client's certificate. Clients that rely on theirs need another port."},
 	{"", regexp.MustCompile(`permit_mx_backup`), false, `Name the domains for which this host is a backup MX after "sluice setup". Mail for others waits in shadow mode, and is rejected after it.`},
@@ -42,15 +42,16 @@ func (p *Plan) surveyPostfix(ctx context.Context) {
 	pf := p.postfix
 	always, all := pf.readRestrictions(p.host)
 	for _, c := range changedSettings {
-		text, say := all, p.notef
+		name, text, say := "", all, p.notef
 		if c.setting != "" {
+			name = c.setting + " = "
 			text = cmp.Or(pf.settings[pf.findFront().key()+"/"+c.setting], pf.readIncoming(c.setting))
 		}
 		if c.isRisk {
 			say = p.riskf
 		}
 		if found := c.value.FindString(text); found != "" {
-			say("Postfix has %s. %s", cmp.Or(c.setting, found), c.sentence)
+			say("Postfix has %s. %s", name+found, c.sentence)
 		}
 	}
 	level := pf.readIncoming("smtpd_tls_security_level")
