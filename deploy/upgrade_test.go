@@ -52,6 +52,7 @@ func liveThroughUpgrade(t *testing.T) {
 func (w *week) upgrade() {
 	version := strings.TrimSpace(w.run("dpkg-deb -f dist/*.deb Version"))
 	w.run("cp dist/*.deb sluice_" + commit{version: version}.number() + "_amd64.deb")
+	w.run("echo force-confold > /etc/dpkg/dpkg.cfg.d/keep") // the manual's answer if dpkg asks about sluice.yaml
 	w.t.Log(w.replaceProcess(readBlocks(w.t, "install.md", "## Upgrade")[0]))
 	w.want(w.run("sluice cluster status"), "v"+version)
 }
