@@ -75,12 +75,7 @@ func (d *Delivery) Open(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, erro
 			d.Close()
 		}
 	}
-	replies, err := d.offer(ctx, to)
-	if len(d.to) == 0 {
-		d.Close()
-	}
-	d.pause()
-	return replies, err
+	return d.Add(ctx, to)
 }
 
 // Add offers the message for further recipients and returns the server's reply to each.
@@ -88,6 +83,9 @@ func (d *Delivery) Open(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, erro
 func (d *Delivery) Add(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error) {
 	d.resume()
 	replies, err := d.offer(ctx, to)
+	if len(d.to) == 0 { // the next offer begins with MAIL, which an open transaction would refuse
+		d.Close()
+	}
 	d.pause()
 	return replies, err
 }

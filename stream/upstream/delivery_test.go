@@ -97,6 +97,11 @@ func TestRefusalIsAnAnswer(t *testing.T) {
 		{"the same on a kept session",
 			[][]string{script(hello, []string{mail("b"), "250 ok|250 ok"}, sent, []string{"> RSET", "> MAIL", "> RCPT", "250 ok|550 refused", "close"})},
 			steps{{"open b", "250"}, {"data", ""}, {"commit x", "250"}, {"open c", "550"}}},
+		{"further recipients, while the server has accepted none",
+			[][]string{script(hello, []string{mail("b"), "250 ok|452 4.2.2 full",
+				"> RSET", "> MAIL", "> RCPT", "250 ok|250 ok|550 unknown",
+				"> RSET", "> MAIL", "> RCPT", "250 ok|250 ok|250 ok"}, sent)},
+			steps{{"open b", "452"}, {"add evil", "550"}, {"add c", "250"}, {"data", ""}, {"commit x", "250"}}},
 		{"hang-up in a group",
 			[][]string{
 				script(hello, []string{mail("b", "evil", "d"), "250 ok|250 ok|550 refused", "close"}),
