@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 )
 
@@ -43,6 +44,8 @@ func (p *Plan) listForwarders() (all []string) {
 	for _, name := range p.postfix.forwarders {
 		all = append(all, p.listAddresses(name)...)
 	}
+	// No threshold applies to a postmaster.
+	all = slices.DeleteFunc(all, func(address string) bool { return strings.HasPrefix(address, "postmaster@") })
 	slices.Sort(all)
 	return slices.Compact(all)
 }

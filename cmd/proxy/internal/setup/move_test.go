@@ -113,6 +113,7 @@ func TestRelayhostIsNotProposedWhereItWouldHarm(t *testing.T) {
 			h.movePostfix(h.server)
 			h.outputs["postconf -Px"], h.Addresses = setting, append(h.Addresses, netip.MustParseAddr("192.0.2.9"))
 			wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, true, ""), "its mail is not signed")
+			wantWords(t, h.snapshot()["/etc/sluice/setup.txt"], "postconf -X relayhost") // the guide shows how to set it by hand
 		})
 	}
 }
@@ -140,4 +141,11 @@ func FuzzSplitList(f *testing.F) {
 			t.Errorf("%q gives %q, which read differently", text, items)
 		}
 	})
+}
+
+func TestForwardedPostmasterGetsNoThreshold(t *testing.T) {
+	p := &Plan{isBehind: true, domains: []string{"y.test"}, postfix: &postfix{forwarders: []string{"postmaster@y.test", "bob@y.test"}}}
+	if got := p.listForwarders(); !slices.Equal(got, []string{"bob@y.test"}) {
+		t.Errorf("forwarders: %v", got)
+	}
 }

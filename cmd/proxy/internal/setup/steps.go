@@ -147,7 +147,7 @@ func (p *Plan) formatLater() (text string) {
 	}
 	text += "\nWhen the verdicts look right, " + protect + ":\n" + formatCommands("sed -i 's/shadow: true/shadow: false/' "+ConfigFile, "sluice reload")
 	back := []string{"systemctl disable --now " + strings.Join(p.listUnits(), " ")}
-	if p.isBehind && p.findRelayObstacle() == "" {
+	if p.isBehind && p.findRelayObstacle() != "relayhost" { // the guide shows how to set it despite the others
 		back = append(back, formatUnsetRelayhost(p.relayhost()))
 	}
 	if p.isBehind {
