@@ -25,7 +25,6 @@ func (l *File) check() {
 	l.checkSockets()
 	l.checkRoutes()
 	l.checkRelay()
-	l.checkGreylist()
 	l.checkReports()
 	l.checkConsole()
 	l.checkStores()
@@ -149,7 +148,7 @@ func (l *File) checkRoute(r *Route, path string) {
 		l.Errorf(path+".implicit_tls", "implicit_tls and tls: none contradict each other")
 	}
 	if (r.TLSName != "" || r.CA != "") && !proven && r.TLS != "auto" {
-		l.Warnf(path+".tls", "tls_name and ca have no effect with tls: %s", r.TLS)
+		l.warnIneffective(path+".tls", "tls_name and ca have no effect with tls: %s", r.TLS)
 	}
 	if r.MX && r.Identity != "none" {
 		l.Warnf(path+".identity", "servers found by MX hardly take identity: %s", r.Identity)
@@ -162,25 +161,6 @@ func (l *File) checkRoute(r *Route, path string) {
 	}
 	for j, s := range r.Servers {
 		l.checkServer(r, s, itemPath(path+".servers", j)+".address")
-	}
-}
-
-// checkGreylist warns of settings for greylisting if no mail is greylisted.
-func (l *File) checkGreylist() {
-	var idle []string
-	l.eachLevel(func(path string, c *Level, _ []string) {
-		l.greylists = l.greylists || c.Greylist.Mode == policy.GreylistDoubt || c.Greylist.Mode == policy.GreylistAll
-		if c.Greylist.Delay != nil {
-			idle = append(idle, join(path, "greylist.delay"))
-		}
-		if g := c.Thresholds.Greylist; g != nil && *g > 0 {
-			idle = append(idle, join(path, "thresholds.greylist"))
-		}
-	})
-	for _, path := range idle {
-		if !l.greylists {
-			l.Warnf(path, "has no effect without greylist: doubt")
-		}
 	}
 }
 
@@ -222,7 +202,7 @@ func (l *File) checkConsole() {
 	for i, t := range c.Tokens {
 		l.checkTenant(t.Tenant, fmt.Sprintf("console.tokens[%d].tenant", i))
 		if t.Role == "operator" && t.Tenant != "" {
-			l.Warnf(fmt.Sprintf("console.tokens[%d].role", i),
+			l.warnIneffective(fmt.Sprintf("console.tokens[%d].role", i),
 				`the token %q has a tenant, so it is only an admin of %q; write "role: admin", or leave out the tenant to make it an operator`, t.Name, t.Tenant)
 		}
 	}
@@ -300,7 +280,7 @@ func (l *File) checkRest() {
 		"recipients": {address.Recipients, network.Recipients},
 	} {
 		if a, n := of[0], of[1]; n.Most > 0 && a.Most > n.Most && a.Per <= n.Per {
-			l.Warnf("connection.per_address."+key, "%s has no effect: its network may have no more than %s", a, n)
+			l.warnIneffective("connection.per_address."+key, "%s has no effect: its network may have no more than %s", a, n)
 		}
 	}
 	if n := l.Limits.Recipients; n > manyRecipients {
@@ -311,8 +291,5 @@ func (l *File) checkRest() {
 	}
 	if l.Hostname != "" && !strings.Contains(string(l.Hostname), ".") {
 		l.Warnf("hostname", "%q has no domain; mail servers reject such a name (RFC 5321 section 4.1.1.1)", l.Hostname)
-	}
-	if l.Soft && l.Shadow {
-		l.Warnf("soft", "soft has no effect in shadow mode")
 	}
 }

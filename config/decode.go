@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"sluice/internal/problem/ineffective"
 )
 
 // A decoder sets the fields of a Config, one source after the other, and remembers where each was
@@ -20,6 +22,8 @@ type decoder struct {
 	broken   int               // values that could not be read as YAML
 	faulty   map[string]bool   // paths with an error, and keys that an unknown one was probably meant to be
 	read     func(file string) ([]byte, error)
+
+	ineffective []ineffective.Setting
 
 	hidden    []hiddenValue
 	strayKeys Problems // about private keys in settings that are no secrets
@@ -463,6 +467,8 @@ func (d *decoder) check(n *node, text string, tag reflect.StructTag, path string
 		key, _, _ := strings.Cut(lastKey(path), "[")
 		if problem := checks[name](key, text); problem != "" {
 			d.problems.errorf(n.at, "%s", problem)
+		} else if name == "address" && ineffective.HasStar(text) {
+			d.noteIneffective(path, StarInAddress+"; write each address")
 		}
 	}
 }

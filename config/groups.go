@@ -31,15 +31,13 @@ func (l *File) withGroups(level policy.Level, groups []groupSection, path string
 	return level
 }
 
-// checkMembers warns of members who get no mail under that address. It needs the policy.
+// checkMembers warns of members whose domain gets no mail. It needs the policy.
 func (l *File) checkMembers(groups []policy.Group, path string) {
 	for i := range groups {
 		at := itemPath(join(path, "groups"), i) + ".members"
 		for _, text := range groups[i].Members {
 			m, _ := policy.ParseMailbox(text) // withGroups has checked it
-			if to, is := l.Policy.Alias(m); is {
-				l.Warnf(at, "%s is an alias, which is in the group of its mailbox; name %s", text, to.AppendAddress(nil))
-			} else if l.Policy.Route(m.Domain) == nil {
+			if _, isAlias := l.Policy.Alias(m); !isAlias && l.Policy.Route(m.Domain) == nil {
 				l.checkDomain(at, m.Domain)
 			}
 		}

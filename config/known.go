@@ -11,7 +11,7 @@ import (
 
 // known has what the checks look up for each of many tenants and routes.
 type known struct {
-	tenants        map[string]bool
+	tenants        map[string]int      // by name: the index
 	routes         map[string]int      // by name: the index of the first
 	domainsOf      map[string][]string // by tenant: those of its routes
 	routed         map[string]bool     // the domains of all routes, in lower case
@@ -26,11 +26,11 @@ func (l *File) index() *known {
 		return l.known
 	}
 	k := &known{
-		tenants: make(map[string]bool, len(l.Tenants)), routes: make(map[string]int, len(l.Routes)), domainsOf: map[string][]string{},
+		tenants: make(map[string]int, len(l.Tenants)), routes: make(map[string]int, len(l.Routes)), domainsOf: map[string][]string{},
 		routed: make(map[string]bool, len(l.Routes)), authorities: map[string]*x509.CertPool{},
 	}
 	for i := range l.Tenants {
-		k.tenants[l.Tenants[i].Name] = true
+		k.tenants[l.Tenants[i].Name] = i
 	}
 	for i := len(l.Routes) - 1; i >= 0; i-- {
 		k.routes[nameOf(&l.Routes[i])] = i

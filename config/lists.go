@@ -9,6 +9,7 @@ import (
 
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/parse/textfile"
+	"sluice/internal/problem/ineffective"
 	"sluice/policy"
 )
 
@@ -64,7 +65,7 @@ func (l *File) checkOverruled(c *Level, path string) {
 	}
 	for i, e := range c.Allow {
 		if entry, _ := policy.NormalEntry(e.Sender); blocked[entry] && len(e.Rules) == 0 {
-			l.Warnf(itemPath(join(path, "allow"), i), `"allow": never applies, as "block" has the same entry; remove one of them`)
+			l.warnIneffective(itemPath(join(path, "allow"), i), `"allow": never applies, as "block" has the same entry; remove one of them`)
 		}
 	}
 }
@@ -116,8 +117,8 @@ func (r *listReader) list(key string, items []listItem) *policy.List {
 			r.Errorf(item.at, "%q: write %q for the entries of a file", key, listFile+item.text)
 		} else if err != nil {
 			r.Errorf(item.at, "%q: %s", key, EntryProblem(item.text, err))
-		} else if local, domain, ok := strings.Cut(item.text, "@"); ok && strings.Contains(local, "*") {
-			r.Warnf(item.at, StarInAddress+"; write %q for every sender there", domain)
+		} else if _, domain, _ := strings.Cut(item.text, "@"); ineffective.HasStar(item.text) {
+			r.warnIneffective(item.at, StarInAddress+"; write %q for every sender there", domain)
 		} else if entry, err := policy.NormalEntry(textfile.Clean(item.text)); err == nil {
 			if n := addrlist.Doubt(entry); n.Cause != "" {
 				r.Warnf(item.at, "%q: %s", key, n.Reason())

@@ -57,10 +57,9 @@ type File struct {
 	rules   []string                     // names of all rules; nil: not collected yet
 	known   *known                       // see index
 
-	unexpanded   map[string][]string // by path: the domains of a route as they were written, if they name a file
-	patternNotes Problems
-	moduleRules  []moduleRule
-	greylists    bool // set by checkGreylist
+	unexpanded  map[string][]string // by path: the domains of a route as they were written, if they name a file
+	moduleRules []moduleRule
+	greylists   bool // a level turns greylisting on
 }
 
 // maxFile is the largest configuration file: 32 MiB, enough for 100,000 tenants with a route each.

@@ -39,7 +39,7 @@ func (l *File) checkModules() {
 			l.Errorf(path, `module %s: want either "wasm" or "command"`, m.Name)
 		}
 		if len(m.Command) > 0 && l.isSet(path+".memory") {
-			l.Warnf(path+".memory", `"memory" has no effect on a command`)
+			l.warnIneffective(path+".memory", `"memory" has no effect on a command`)
 		}
 		if m.Workers > maxWorkers {
 			l.Errorf(path+".workers", `"workers": more than %d`, maxWorkers)

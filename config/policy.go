@@ -47,6 +47,7 @@ func (l *File) buildPolicy() {
 		return
 	}
 	l.checkReach()
+	l.checkLevels()
 	l.checkRelayReach()
 	l.checkStaff()
 }
@@ -54,7 +55,7 @@ func (l *File) buildPolicy() {
 // checkTenant warns if there are tenants, but none called name. If that is a typing error, the
 // route's domains do not get their tenant's settings.
 func (l *File) checkTenant(name, path string) {
-	if name != "" && len(l.Tenants) > 0 && !l.index().tenants[name] {
+	if _, exists := l.index().tenants[name]; name != "" && len(l.Tenants) > 0 && !exists {
 		l.Warnf(path, "no tenant of this name has settings%s", nearestIn(l, name, l.Tenants, func(t *Tenant) string { return t.Name }))
 	}
 }
@@ -153,6 +154,7 @@ func (l *File) level(c *Level, path string, lists *listReader) policy.Level {
 		Sensitivity: c.Sensitivity, Copies: l.copies(c, path),
 	}
 	l.checkOverruled(c, path)
+	l.greylists = l.greylists || c.Greylist.Mode == policy.GreylistDoubt || c.Greylist.Mode == policy.GreylistAll
 	if d := c.Digest; d.At != nil || d.Zone != "" || d.To != "" || d.Full != nil {
 		out.Digest = (*policy.Digest)(&d)
 	}
@@ -214,9 +216,6 @@ func is(a *policy.Action, one ...policy.Action) bool { return a != nil && slices
 func (l *File) checkRule(name string, r *Rule, path string) {
 	l.checkRuleName(name, path)
 	l.checkRouteName(r.Route, path+".route")
-	if r.Route != "" && !is(r.Action, policy.Divert, policy.Quarantine) {
-		l.Warnf(path+".route", "a route has no effect without action: divert or quarantine")
-	}
 	if is(r.Action, policy.Discard) {
 		l.Warnf(path+".action", "discard answers 250 and delivers nothing")
 	}
@@ -228,12 +227,11 @@ func (l *File) checkUserRule(u *policy.UserRule, path string) {
 	if err != nil && !l.Faulty(path+".when") { // a missing key has been reported
 		l.Errorf(path+".when", `"when": %v`, err)
 	}
-	l.noteBackspace(u.When, path+".when")
 	for _, name := range asked {
 		l.checkRuleName(name, path+".when")
 	}
 	if u.Action == nil && u.Score == nil {
-		l.Warnf(path, "user rule %q has neither score nor action", u.Name)
+		l.warnIneffective(path, "user rule %q has neither score nor action", u.Name)
 	}
 }
 
@@ -244,6 +242,9 @@ func (l *File) checkRuleName(name, path string) {
 	}
 	if problem := l.unknownRule(name); problem != "" {
 		l.Warnf(path, "%s", problem)
+		if !strings.HasPrefix(name, "user.") { // the console may have that rule
+			l.noteIneffective(path, "%s", problem)
+		}
 	}
 }
 

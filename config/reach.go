@@ -7,11 +7,12 @@ import (
 	"strings"
 
 	"sluice/internal/mail/dnsname"
+	"sluice/internal/problem/ineffective"
 	"sluice/policy"
 )
 
 // StarInAddress is the warning for a pattern in an address.
-const StarInAddress = "a star in an address stands for itself"
+const StarInAddress = ineffective.StarInAddress
 
 // eachLevel calls f for every level of settings with its path and its domains, written as in routes.
 func (l *File) eachLevel(f func(path string, c *Level, domains []string)) {
@@ -54,9 +55,6 @@ func (l *File) checkReach() {
 		switch lastKey(path) {
 		case "domain_settings", "mailboxes":
 			l.checkDomain(path, domains[0])
-		}
-		if strings.Contains(path, "mailboxes[*@") {
-			l.Warnf(path, StarInAddress+"; settings of a whole domain belong under domain_settings")
 		}
 		l.checkQuarantine(path, c, domains)
 		for i, entry := range c.Allow {
@@ -124,7 +122,9 @@ func (l *File) checkAliases(path string, aliases map[string]string) {
 	for _, from := range slices.Sorted(maps.Keys(aliases)) {
 		at, domain := fmt.Sprintf("%s[%s]", path, from), policy.DomainOf(from)
 		if strings.HasPrefix(from, "*@") {
-			l.Warnf(at, StarInAddress+"; each alias needs a line")
+			l.warnIneffective(at, StarInAddress+"; each alias needs a line")
+		} else if ineffective.HasStar(from) || ineffective.HasStar(aliases[from]) {
+			l.noteIneffective(at, StarInAddress+"; each alias needs a line")
 		}
 		if l.Policy.Route(domain) != nil {
 			continue

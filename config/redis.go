@@ -16,7 +16,7 @@ func (l *File) checkRedisTLS() {
 	}
 	l.clientCertificate(&Route{ClientCert: c.RedisClientCert}, "cluster.redis_client_cert")
 	if c.Redis == "" && (c.RedisCA != "" || c.RedisClientCert != Certificate{}) {
-		l.Warnf("cluster", "redis_ca and redis_client_cert have no effect without redis")
+		l.warnIneffective("cluster", "redis_ca and redis_client_cert have no effect without redis")
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/internal/parse/textfile"
+	"sluice/internal/problem/ineffective"
 	"sluice/policy"
 )
 
@@ -98,7 +99,7 @@ func (l *File) checkRelay() {
 	r := &l.Relay
 	switch {
 	case len(r.Clients) > 0 && !l.Relays():
-		l.Warnf("relay.clients", "no listener has relay: true, so these cannot send")
+		l.warnIneffective("relay.clients", "no listener has relay: true, so these cannot send")
 	case len(r.Clients) == 0 && l.Relays() && l.Provision.Route == "" && !l.faulty["relay.clients"]:
 		l.Warnf("listeners", "a listener has relay: true, but without relay.clients nobody may send")
 	}
@@ -210,7 +211,7 @@ func (l *File) checkRelayReach() {
 	for i, rt := range r.Routes {
 		for j, domain := range rt.Domains {
 			if !policy.IsPattern(domain) && l.Policy.Receives(policy.Mailbox{Domain: domain}) {
-				l.Warnf(fmt.Sprintf("relay.routes[%d].domains[%d]", i, j), "has no effect: mail for %s goes by routes", domain)
+				l.warnIneffective(fmt.Sprintf("relay.routes[%d].domains[%d]", i, j), "has no effect: mail for %s goes by routes", domain)
 			}
 		}
 	}
@@ -245,6 +246,8 @@ func (l *File) checkRelayReach() {
 		}
 		if err != nil && !l.Faulty(path+".to") {
 			l.Errorf(path+".to", `"to": %v`, err)
+		} else if ineffective.HasStar(k.To) {
+			l.warnIneffective(path+".to", StarInAddress+", so this mail leaves unencrypted; write %q for every recipient there", policy.DomainOf(k.To))
 		}
 	}
 	for i, k := range r.Decrypt {

@@ -74,7 +74,7 @@ func (c *checkConfigCommand) Run(a *app) error {
 		}
 	}
 	if len(errs) == 0 {
-		if err := c.printNotes(a, l); err != nil {
+		if err := c.printNotes(a, l, warnings); err != nil {
 			return err
 		}
 	}
@@ -235,12 +235,12 @@ func (metricsCommand) Run(a *app) error   { return a.print(daemon.MetricsReferen
 func (rulesCommand) Run(a *app) error     { return a.print(assemble.RulesReference()) }
 func (gtubeCommand) Run(a *app) error     { return a.print(literal.GTUBE() + "\n") }
 
-// printNotes names those who have rights in tenants because of the top level, and where mail text goes. These are notes
-// and no warnings: they may well be meant, and then nothing could end them for --strict.
-func (c *checkConfigCommand) printNotes(a *app, l *assemble.Loaded) error {
-	for _, note := range l.ListNotes() {
+// printNotes names those who have rights in tenants because of the top level, where mail text goes, and the settings that are
+// not in force. These are notes and no warnings: they may well be meant, and then nothing could end them for --strict.
+func (c *checkConfigCommand) printNotes(a *app, l *assemble.Loaded, warnings config.Problems) error {
+	for _, note := range append(l.ListNotes(), l.Locate(l.Review(l.Policy).List(), warnings, assemble.MostNotes)...) {
 		if !c.JSON {
-			fmt.Fprintf(a.stdout, "%s: note: %s\n", note.At, note.Text)
+			fmt.Fprintln(a.stdout, assemble.FormatNote(note))
 		} else if err := json.NewEncoder(a.stdout).Encode(withSeverity(note, "note")); err != nil {
 			return err
 		}

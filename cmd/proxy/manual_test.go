@@ -81,7 +81,7 @@ func TestWholeConfigurationsInPages(t *testing.T) {
 				continue
 			}
 			found = append(found, filepath.Base(path))
-			if code, out, errs := command(t, provideFiles(t, text), "check-config", "--strict", "-"); code != exitDone {
+			if code, out, errs := command(t, provideFiles(t, text), "check-config", "--strict", "-"); code != exitDone || strings.Contains(out, "not in force") {
 				t.Errorf("%s: exit %d\n%s%s\n%s", path, code, out, errs, text)
 			}
 		}

@@ -41,6 +41,7 @@ func (c *Pages) changeRules(q *web.Call) (any, error) {
 	}
 	if err == nil {
 		owner = change.Owner // a rule may be for a group
+		c.gate.WarnOfIneffective(q, owner)
 	}
 	page := c.rulesOf(q.Who, owner)
 	page.Sent, page.Wrong = q.Form("setting"), wrong

@@ -151,7 +151,11 @@ func (c *Pages) patch(q *web.Call, owner string, in map[string]json.RawMessage) 
 	if err != nil {
 		return err
 	}
-	return c.gate.Save(q, all)
+	if err := c.gate.Save(q, all); err != nil {
+		return err
+	}
+	c.gate.WarnOfIneffective(q, owner)
+	return nil
 }
 
 // changesFor returns the changes that a request asks for with the JSON of some settings.

@@ -61,6 +61,7 @@ func (c *Pages) putTenant(q *web.Call) (any, error) {
 	if err := c.provision(q, q.PathValue("name"), in); err != nil {
 		return nil, err
 	}
+	c.gate.WarnOfIneffective(q, policy.TenantOwner+q.PathValue("name"))
 	return struct {
 		tenantRow
 		provision.Result

@@ -135,6 +135,7 @@ func (plainSite) Learns() bool                                 { return false }
 func (plainSite) GroupNames(string) []string               { return []string{} }
 func (plainSite) LevelsOf(string) []string                 { return nil }
 func (plainSite) FindBanned(_, _, _ string) (string, bool) { return "", false }
+func (plainSite) ListIneffective(string, bool) []string    { return nil }
 func (plainSite) DoubtLink(_, _ string) string             { return "" }
 
 // Adviser knows no settings but the mailboxes' own lists.

@@ -52,6 +52,14 @@ type undoing struct {
 // Path returns the path of the lists to restore.
 func (u *undoing) Path() string { return OwnerPath("/lists", u.Owner) }
 
+// WarnOfIneffective adds to the answer to a change which of the owner's settings are not in force. Only operators read
+// of those in the configuration file, as nobody else can mend them.
+func (c *Gate) WarnOfIneffective(q *Call, owner string) {
+	if c.rights.Over(q.Who, owner) >= Admin {
+		q.Once.Warnings = append(q.Once.Warnings, c.rights.site.ListIneffective(owner, q.Who.All)...)
+	}
+}
+
 // Saved returns the note for a change. It adds a warning if there is no store to keep the change.
 func (c *Gate) Saved(q *Call, n Note) *Note {
 	switch {

@@ -83,7 +83,7 @@ func (l *Loaded) checkLLM() {
 
 // ListNotes returns what an operator should know of a valid configuration, although it may well be meant.
 func (l *Loaded) ListNotes() config.Problems {
-	notes := slices.Concat(l.listAdminNotes(), l.WideRights(), l.PatternNotes())
+	notes := slices.Concat(l.listAdminNotes(), l.WideRights())
 	if l.LLMSettings == nil {
 		return notes
 	}

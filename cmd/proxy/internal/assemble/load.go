@@ -24,6 +24,7 @@ import (
 	"sluice/internal/outgoing/encryption"
 	"sluice/internal/outgoing/signing"
 	"sluice/internal/parse/textfile"
+	"sluice/internal/problem/ineffective"
 	"sluice/internal/tenant/oidc"
 	"sluice/policy"
 )
@@ -47,6 +48,8 @@ type Loaded struct {
 
 	LinkListSettings []linklist.Settings // of link_lists, with their presets
 	LLMSettings      *llm.Settings       // nil: no model is asked
+
+	ruleModules map[string]ineffective.Module // see describeRules
 
 	providers      *reputation.Providers // of IP addresses; nil: not known
 	model          *learned.Model        // nil: there is none
@@ -92,6 +95,7 @@ func (l *Loaded) check() {
 	l.checkIssuers()
 	l.checkSecondFactors()
 	l.checkDirectories()
+	l.ruleModules = l.describeRules()
 }
 
 // RefusedFiles returns the list for the setting attachments. Equal lists have the same name.

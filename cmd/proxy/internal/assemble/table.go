@@ -34,7 +34,8 @@ import (
 // A module is a row of the table.
 type module struct {
 	name    string
-	origins origins // none: no module, only rules that others find
+	origins origins      // none: no module, only rules that others find
+	needs   prerequisite // zero: nothing
 
 	rules        []filter.Rule
 	text         string // heads its rules in the reference; "": it has none there
@@ -109,7 +110,8 @@ var table = []module{
 	// It only collects text, and subscribes before links opens the message. Package stream asks its model after all others.
 	{
 		name: "llm", origins: incoming, rules: llm.Rules, check: (*Loaded).checkLLM, build: (*builder).buildLLM,
-		text: "The answer of [a language model](../language-model.md) (`llm`).",
+		needs: prerequisite{"llm.url", func(l *Loaded) bool { return l.LLMSettings != nil }},
+		text:  "The answer of [a language model](../language-model.md) (`llm`).",
 	},
 	{
 		name: "headers", origins: incoming | outgoing, rules: headers.Rules, build: (*builder).buildHeaders,
@@ -122,7 +124,8 @@ var table = []module{
 	{
 		name: "linklists", origins: incoming | outgoing, rules: linklist.Rules,
 		check: (*Loaded).checkLinkLists, build: (*builder).buildLinkLists,
-		text: "Lists of bad links under `link_lists`.",
+		needs: prerequisite{"link_lists", func(l *Loaded) bool { return len(l.LinkLists) > 0 }},
+		text:  "Lists of bad links under `link_lists`.",
 	},
 	{
 		name: "banned", origins: incoming, rules: banned.Rules,
@@ -142,7 +145,8 @@ var table = []module{
 	},
 	{
 		name: "decrypt", origins: incoming, rules: encryption.Rules, check: (*Loaded).checkDecrypt, build: (*builder).buildDecrypt,
-		text: "Incoming PGP/MIME mail, opened for scanning (`relay.decrypt`).",
+		needs: prerequisite{"relay.decrypt", func(l *Loaded) bool { return len(l.Relay.Decrypt) > 0 }},
+		text:  "Incoming PGP/MIME mail, opened for scanning (`relay.decrypt`).",
 	},
 	// Its other half, and its rules, are below.
 	{
@@ -157,16 +161,19 @@ var table = []module{
 	// It learns while running, and has a message's example before reports labels it.
 	{
 		name: "learned", origins: incoming, rules: learned.Rules, check: (*Loaded).checkLearning, build: (*builder).buildLearning,
-		text: "Points learned from your own good mail and spam (`learned`).",
+		needs: prerequisite{"learned.online or learned.model", func(l *Loaded) bool { return l.Learned.Online || l.Learned.Model != "" }},
+		text:  "Points learned from your own good mail and spam (`learned`).",
 	},
 	{
 		name: "fuzzy", origins: incoming | outgoing, rules: fuzzy.Rules, check: (*Loaded).checkFingerprint, build: (*builder).buildFuzzy,
-		text: "Mail of known campaigns, changed or not (`fingerprint`).",
+		needs: needsFingerprints,
+		text:  "Mail of known campaigns, changed or not (`fingerprint`).",
 	},
 	// It is built with fuzzy, as each calls the other.
 	{
 		name: "reports", origins: incoming, rules: reports.Rules,
-		text: "What is learned from reports, spamtraps and rejections (`reports`).",
+		needs: needsFingerprints,
+		text:  "What is learned from reports, spamtraps and rejections (`reports`).",
 	},
 	// With learned.model, this one runs instead of the one that learns.
 	{
@@ -179,7 +186,8 @@ var table = []module{
 	},
 	{
 		name: "auth", origins: incoming, rules: auth.Rules, build: (*builder).buildAuth,
-		text: "Which domains authenticate a message: SPF, DKIM, DMARC.",
+		needs: prerequisite{"auth.enabled", func(l *Loaded) bool { return l.Auth.Enabled }},
+		text:  "Which domains authenticate a message: SPF, DKIM, DMARC.",
 	},
 	{
 		name: "dnsbl", origins: incoming | outgoingContent, rules: dnsbl.Rules,
@@ -188,7 +196,8 @@ var table = []module{
 	},
 	{
 		name: "reputation", origins: incoming, rules: reputation.Rules, check: (*Loaded).checkReputation, build: (*builder).buildReputation,
-		text: "What senders did before (`reputation`).",
+		needs: prerequisite{"reputation.enabled", func(l *Loaded) bool { return l.Reputation.Enabled }},
+		text:  "What senders did before (`reputation`).",
 	},
 	{
 		name: "replies", origins: incoming, rules: correspondents.Rules, build: (*builder).buildReplies,
@@ -201,19 +210,23 @@ var table = []module{
 	{
 		name: "antivirus", origins: incoming | outgoingContent, rules: antivirus.Rules,
 		check: (*Loaded).checkAntivirus, open: (*builder).openEngines, build: (*builder).buildAntivirus,
-		text: "The antivirus engines.",
+		needs: prerequisite{"antivirus.engines", func(l *Loaded) bool { return len(l.Antivirus.Engines) > 0 }},
+		text:  "The antivirus engines.",
 	},
 	{
 		name: "rspamd", rules: antivirus.RspamdRules,
-		text: "Engines of type `rspamd`.",
+		needs: needsEngine("rspamd"),
+		text:  "Engines of type `rspamd`.",
 	},
 	{
 		name: "spamd", rules: antivirus.SpamdRules,
-		text: "Engines of type `spamd`.",
+		needs: needsEngine("spamd"),
+		text:  "Engines of type `spamd`.",
 	},
 	{
 		name: "milter", rules: antivirus.MilterRules,
-		text: "Engines of type `milter`.",
+		needs: needsEngine("milter"),
+		text:  "Engines of type `milter`.",
 	},
 	// Other people's modules have their names from the configuration, and their rules from their workers.
 	{

@@ -18,7 +18,7 @@ import (
 
 var reloadFailures = metrics.NewCounter("sluice_config_reload_failures_total")
 
-// reload reads the configuration again. If it has an error the old one stays. The report has warnings and the hash.
+// reload reads the configuration again. If it has an error the old one stays. The report has warnings, notes and the hash.
 func (p *Proxy) reload() (report string, err error) {
 	p.reloading.Lock()
 	defer p.reloading.Unlock()
@@ -44,8 +44,14 @@ func (p *Proxy) reload() (report string, err error) {
 			p.log.Warn("the configuration file has stranded mail", "problem", effect.Text)
 		}
 	}
+	warnings = append(warnings, next.BuildWarnings...)
+	notes := next.Locate(listIneffective(p.site, state, p.sockets), warnings, assemble.MostNotes)
+	logNotes(p.log, notes) // after SIGHUP nobody gets the report
+	for _, note := range notes {
+		report += assemble.FormatNote(note) + "\n"
+	}
 	report += fmt.Sprintf("configuration %s is in force", next.Hash)
-	if warnings = append(warnings, next.BuildWarnings...); len(warnings) > 0 {
+	if len(warnings) > 0 {
 		report = warnings.Error() + "\n" + report
 	}
 	return report, nil
@@ -73,8 +79,12 @@ func (p *Proxy) readAgain(old site.Config) (next site.Config, warnings config.Pr
 // LogRemarks logs the warnings about a configuration, and who has rights in tenants because of its top level.
 func (p *Proxy) LogRemarks(conf *assemble.Loaded, warnings config.Problems) {
 	logWarnings(p.log, warnings)
-	for _, note := range Anonymous(conf.WideRights()) {
-		p.log.Info("configuration", "note", note.Text, "at", note.At.String())
+	logNotes(p.log, conf.WideRights())
+}
+
+func logNotes(log *slog.Logger, notes config.Problems) {
+	for _, note := range Anonymous(notes) {
+		log.Info("configuration", "note", note.Text, "at", note.At.String())
 	}
 }
 

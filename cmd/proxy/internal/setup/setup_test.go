@@ -132,6 +132,9 @@ func (h *fakeHost) load() *assemble.Loaded {
 	if len(found) > 0 {
 		h.t.Fatalf("%v\n%s", found, h.snapshot()[ConfigFile])
 	}
+	if list := l.Review(l.Policy).List(); len(list) > 0 {
+		h.t.Errorf("%v\n%s", list, h.snapshot()[ConfigFile])
+	}
 	return l
 }
 

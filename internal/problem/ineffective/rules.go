@@ -1,0 +1,215 @@
+package ineffective
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"sluice/internal/filter/catalog"
+	"sluice/internal/filter/tally"
+	"sluice/policy"
+)
+
+// A Module says which mail the rules of a module see.
+type Module struct {
+	SkipsIncoming, SkipsOutgoing bool
+	Lacks                        string // the setting for want of which it is off; "": it is on
+}
+
+// A direction has the settings for either incoming or outgoing mail, which inherit nothing from each other.
+type direction struct {
+	prefix string // of its keys
+	own    *policy.Level
+	above  []*policy.Level
+}
+
+const outgoingPrefix = "outgoing."
+
+// unset is a level without settings.
+var unset = &policy.Level{}
+
+// outgoingOf returns those settings for outgoing mail that incoming mail has too.
+func outgoingOf(l *policy.Level) *policy.Level {
+	if l == nil || l.Outgoing == nil {
+		return unset
+	}
+	o := l.Outgoing
+	return &policy.Level{Rules: o.Rules, UserRules: o.UserRules, Shadow: o.Shadow, Soft: o.Soft}
+}
+
+func (l *level) checkOutgoing() {
+	if o := l.own.Outgoing; o != nil {
+		if !l.Relays && !reflect.DeepEqual(*o, policy.OutgoingLevel{Shadow: o.Shadow}) {
+			l.add("outgoing", "no mail leaves through Sluice; add a listener with relay: true")
+		}
+		for i, word := range o.LeakWords {
+			l.checkWord(fmt.Sprintf("outgoing.leak.words[%d]", i), word)
+		}
+	} else if !l.has("outgoing") {
+		return
+	}
+	d := direction{prefix: outgoingPrefix, own: outgoingOf(l.own)}
+	for _, above := range l.above {
+		d.above = append(d.above, outgoingOf(above))
+	}
+	l.checkDirection(d)
+}
+
+// has reports whether the file or people have set a key. For one that is false, the policy does not tell.
+func (l *level) has(key string) bool {
+	return l.isWritten(key) || l.Saved != nil && l.Saved.HasKey(l.owner, key)
+}
+
+func (l *level) checkDirection(d direction) {
+	route := &policy.Route{}
+	if d.prefix == "" && l.hasDomain() {
+		route = cmp.Or(l.Policy.Route(policy.DomainOf(l.owner)), route)
+	}
+	l.checkMode(d, "shadow", route.Shadow, func(at *policy.Level) bool { return at.Shadow })
+	l.checkMode(d, "soft", route.Soft, func(at *policy.Level) bool { return at.Soft })
+	if l.owner == policy.Everybody && d.prefix == "" && d.own.Soft && d.own.Shadow {
+		l.add("soft", "soft has no effect in shadow mode").IsWarning = true
+	}
+	for name, set := range d.own.Rules {
+		l.checkRule(d, name, set)
+	}
+	for i := range d.own.UserRules {
+		l.checkUserRule(d, &d.own.UserRules[i])
+	}
+}
+
+// ModeStaysOn is the reason for shadow: false or soft: false below a level that turns the mode on.
+const ModeStaysOn = "the mode is on if any level or the route turns it on; remove it there, and write it only where it is to stay on"
+
+// checkMode lists an attempt to turn shadow mode or soft mode off.
+func (l *level) checkMode(d direction, key string, byRoute bool, isOn func(*policy.Level) bool) {
+	if !isOn(d.own) && (byRoute || slices.ContainsFunc(d.above, isOn)) && l.has(d.prefix+key) {
+		l.add(d.prefix+key, ModeStaysOn)
+	}
+}
+
+// findUserRule returns the custom rule that has a name such as user.NAME, or nil.
+func findUserRule(level *policy.Level, name string) *policy.UserRule {
+	name, isCustom := strings.CutPrefix(name, "user.")
+	if i := slices.IndexFunc(level.UserRules, func(u policy.UserRule) bool { return u.Name == name }); isCustom && i >= 0 {
+		return &level.UserRules[i]
+	}
+	return nil
+}
+
+func isUserRule(name string) bool {
+	return strings.HasPrefix(name, "user.") && name != policy.RuleUserFailed
+}
+
+// explainAbsence returns why a rule never finds anything in this direction, or "". With isOff, a rule whose module
+// is off does what was asked.
+func (l *level) explainAbsence(d direction, name string, isOff bool) string {
+	switch m := l.Modules[name]; {
+	case d.prefix == "" && m.SkipsIncoming:
+		return name + " sees only outgoing mail; move this below the key outgoing"
+	case d.prefix != "" && m.SkipsOutgoing:
+		return name + " sees only incoming mail; move this out of the key outgoing"
+	case isOff:
+	case m.Lacks != "":
+		return name + " finds nothing without " + m.Lacks
+	case features[name] != nil && !l.uses(features[name]):
+		return name + " finds nothing without " + features[name].setting
+	}
+	return ""
+}
+
+func (l *level) checkRule(d direction, name string, set policy.RuleSetting) {
+	own := "rules[" + name + "]"
+	key := d.prefix + own
+	l.checkMode(d, own+".shadow", false, func(at *policy.Level) bool { return at.Rules[name].Shadow })
+	l.checkMode(d, own+".soft", false, func(at *policy.Level) bool { return at.Rules[name].Soft })
+	if isRouteIdle(set.Route, set.Action) {
+		l.add(key+".route", routeIsIdle).IsWarning = true
+	}
+	custom := inherit(d.own, d.above, func(at *policy.Level) *policy.UserRule { return findUserRule(at, name) })
+	switch reason := l.explainAbsence(d, name, isTrue(set.Off)); {
+	case reason != "":
+		l.add(key, "%s", reason)
+	case isUserRule(name):
+		if custom == nil && l.widen() == l.owner {
+			l.add(key, "neither this level nor one above has the custom rule; write this beside the rule, or below it")
+		}
+	case isTrue(set.Off):
+	case isTrue(inherit(d.own, d.above, func(at *policy.Level) *bool { return at.Rules[name].Off })):
+		l.add(key, "a level above turns the rule off; add off: false")
+	default:
+		l.checkAction(d, key, name, set)
+	}
+}
+
+const routeIsIdle = "a route has no effect without action: divert or quarantine"
+
+func isRouteIdle(route string, a *policy.Action) bool {
+	return route != "" && (a == nil || !a.Reroutes())
+}
+
+// checkAction lists settings that take a rule's action for its score, or its score for an action.
+func (l *level) checkAction(d direction, key, name string, set policy.RuleSetting) {
+	row := catalog.Find(name)
+	if row.Name == "" {
+		return // another's module decides for itself
+	}
+	byDefault := findDefaultAction(d, row)
+	before := *cmp.Or(inherit(unset, d.above, func(at *policy.Level) *policy.Action { return at.Rules[name].Action }), &byDefault)
+	action := *cmp.Or(set.Action, &before)
+	switch {
+	case set.Score != nil && set.Action == nil && (action.Over(policy.Defer) || action != policy.Deliver && *set.Score <= 0):
+		l.add(key+".score", "the rule's action is %s, whatever its score; add action: deliver to count only the score, or write off: true", action)
+	case set.Score == nil && set.Action != nil && action == policy.Deliver && before == policy.Deliver && row.Score > 0 &&
+		row.Class == policy.Plain && !tally.TagsByPoints(name):
+		l.add(key+".action", "deliver leaves the rule's points, which are all that it has; write score: 0 or off: true")
+	case set.Soft && action == policy.Deliver:
+		l.add(key+".soft", "it changes only a rule's own rejection, not one for the score; add action: reject, or write soft: true for the level")
+	}
+}
+
+// findDefaultAction returns the action of a rule for which no level sets one.
+func findDefaultAction(d direction, row *catalog.Rule) policy.Action {
+	if row.Class == policy.Plain || row.Class == policy.Sender {
+		return row.Force
+	}
+	classes, _ := policy.New(policy.Settings{Level: policy.Level{ // these words have passed it before
+		Ambiguity:   inherit(d.own, d.above, func(at *policy.Level) policy.AmbiguityPolicy { return at.Ambiguity }),
+		OverLimit:   inherit(d.own, d.above, func(at *policy.Level) policy.OverLimitPolicy { return at.OverLimit }),
+		Unscannable: inherit(d.own, d.above, func(at *policy.Level) policy.FailurePolicy { return at.Unscannable }),
+	}})
+	return classes.Effect(&policy.Case{}, &policy.Finding{Force: row.Force, Class: row.Class}).Action
+}
+
+func (l *level) checkUserRule(d direction, u *policy.UserRule) {
+	replaces := inherit(unset, d.above, func(at *policy.Level) *policy.UserRule { return findUserRule(at, "user."+u.Name) }) != nil
+	switch {
+	case u.Score == nil && u.Action != nil && *u.Action == policy.Deliver && !replaces:
+		l.add(l.keyOf(d, u)+".action", "deliver does not outweigh other rules; give the rule a negative score, or put the sender under allow")
+	case isRouteIdle(u.Route, u.Action):
+		l.add(l.keyOf(d, u)+".route", routeIsIdle)
+	}
+	c := l.readCondition(u.When)
+	for _, reason := range c.faults {
+		l.add(l.keyOf(d, u)+".when", "%s", reason)
+	}
+	for _, name := range c.rules {
+		if reason := l.explainAbsence(d, name, false); reason != "" {
+			l.add(l.keyOf(d, u)+".when", "%s", reason)
+		}
+	}
+}
+
+// keyOf returns the key of a custom rule: by its index if it is the file's, and else by its name.
+func (l *level) keyOf(d direction, u *policy.UserRule) string {
+	written := cmp.Or(l.written, unset)
+	if d.prefix == outgoingPrefix {
+		written = outgoingOf(written)
+	}
+	if i := slices.Index(written.UserRules, *u); i >= 0 {
+		return fmt.Sprintf("%suser_rules[%d]", d.prefix, i)
+	}
+	return d.prefix + "user_rules[" + u.Name + "]"
+}
