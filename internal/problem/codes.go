@@ -54,6 +54,7 @@ const (
 	VaultDamaged       Code = "vault_damaged"
 	VaultUndelivered   Code = "vault_undelivered"
 	VaultMaintenance   Code = "vault_maintenance"
+	ConsoleUnencrypted Code = "console_unencrypted"
 	CertificateExpires Code = "certificate_expires"
 	CertificateInvalid Code = "certificate_invalid"
 	ACMEFailing        Code = "acme_failing"
@@ -126,6 +127,7 @@ var kinds = map[Code]struct {
 	VaultDamaged:       {Critical, 5 * time.Minute, "SluiceVaultDamaged"},
 	VaultUndelivered:   {Critical, 5 * time.Minute, "SluiceMailUndelivered"},
 	VaultMaintenance:   {Warning, 2 * time.Hour, ""},
+	ConsoleUnencrypted: {Warning, 5 * time.Minute, ""},
 	CertificateExpires: {Warning, 5 * time.Minute, "SluiceCertificateExpires"},
 	CertificateInvalid: {Warning, 5 * time.Minute, ""},
 	ACMEFailing:        {Warning, 24 * time.Hour, ""},
