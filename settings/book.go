@@ -53,6 +53,8 @@ type Book struct {
 	saving   tasks
 	rounds   chan struct{} // one element for each round in progress
 
+	receiving sync.Mutex // held while records of another pod are merged; see unstored.go
+
 	started time.Time     // by the monotonic clock, like completed: now may be corrected when a store answers
 	changed chan struct{} // receives when the result of Policy has changed
 	contest chan struct{} // receives when contested has grown
@@ -61,6 +63,8 @@ type Book struct {
 	// was called. This pod is ready once told reaches needed.
 	changes, told, needed atomic.Int64
 	softened              atomic.Bool // see soften
+	askedPods             atomic.Bool // it has compared its records with those of the pods that answered
+	heardPods             atomic.Bool // in one comparison, all known pods have answered
 	tookOver              atomic.Bool // see Config.TakesOver
 	cutOff                atomic.Bool // without a store that works, it has started while Redis, the only way to other pods, was down
 
@@ -111,6 +115,7 @@ func Open(c Config) *Book {
 	var stores []store.Store
 	for _, s := range c.Stores {
 		j := &journal{book: b, store: s, objects: sealed.Objects{Stores: store.NewSet(s), Keys: c.Keys}}
+		j.unstored, j.writers, j.wake = map[version]bool{}, map[uint32]bool{b.origin: true}, make(chan struct{}, 1)
 		b.journals, stores = append(b.journals, j), append(stores, savingStore{s, j})
 	}
 	b.objects = sealed.Objects{Stores: store.NewSet(stores...), Keys: c.Keys}

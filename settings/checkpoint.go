@@ -125,6 +125,8 @@ func (j *journal) tidy(ctx context.Context, all checkpoints, there []version) er
 	case checkpoint == version{} && b.memory.empty() && !unsaved:
 	case checkpoint == version{}, lacks, unsaved, j.broken.Count() > 0:
 		return j.writeCheckpoint(ctx, there...)
+	case j.hasUnstored():
+		return j.extendCheckpoint(ctx, all[0], there)
 	case all[0].isOutdated(there, now, j.read):
 		if busy, err := j.isBeingReplaced(ctx, checkpoint, len(all[0].pieces)); err != nil || busy {
 			return err
@@ -196,6 +198,9 @@ func (j *journal) writeCheckpoint(ctx context.Context, there ...version) error {
 	if err := j.writeCovered(ctx, v, there); err != nil {
 		return err
 	}
+	b.receiving.Lock()
+	included := maps.Clone(j.unstored)
+	b.receiving.Unlock()
 	var piece batch
 	n := 0
 	put := func(last bool) error {
@@ -211,7 +216,13 @@ func (j *journal) writeCheckpoint(ctx context.Context, there ...version) error {
 		}
 		piece = append(piece, b.memory.encode(i)...)
 	}
-	return put(true)
+	if err := put(true); err != nil {
+		return err
+	}
+	b.receiving.Lock()
+	defer b.receiving.Unlock()
+	maps.DeleteFunc(j.unstored, func(v version, _ bool) bool { return included[v] })
+	return nil
 }
 
 // deleteOld deletes objects that the latest checkpoint and the one before it both make unnecessary.

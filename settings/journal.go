@@ -37,6 +37,10 @@ const (
 	unopenedEvery = 5 * time.Minute
 	// retryEvery is the pause between attempts to read a store for the first time: 5 s.
 	retryEvery = 5 * time.Second
+	// wakeEvery is the least time between two rounds for unstored records: 1 s, as each may write a checkpoint.
+	wakeEvery = time.Second
+	// stopTime is how long a stop may take to save unstored records: 5 s.
+	stopTime = 5 * time.Second
 	// slack is how far the clocks of two pods may differ, delays included: 1 hour. S3 servers
 	// refuse requests if the clock is wrong by 15 minutes.
 	slack = time.Hour
@@ -58,6 +62,11 @@ type journal struct {
 	objects  sealed.Objects // in store
 	opened   atomic.Bool    // all that the store had was read once
 	followed atomic.Int64   // when that was last so, in microseconds
+
+	// Book.receiving guards these maps.
+	unstored map[version]bool // records from other pods that the store may lack
+	writers  map[uint32]bool  // origins that save their changes in the store
+	wake     chan struct{}    // receives when unstored has grown
 
 	// Only follow uses these.
 	read    time.Time // when the store was last read; zero: never
@@ -170,19 +179,38 @@ func (j *journal) note(err error) {
 
 // follow reads new changes from the store until ctx ends.
 func (j *journal) follow(ctx context.Context) {
+	defer j.saveAtStop(ctx)
+	var woken time.Time
 	for {
 		err := j.keepUp(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		j.note(err)
-		pause := followEvery
+		pause, wake := followEvery, j.wake
 		if j.read.IsZero() || storemark.IsNew(j.store) {
 			pause = retryEvery
 		}
-		if !pace.Sleep(ctx, pace.Jitter(pause)) {
+		if err != nil {
+			wake = nil // a store that fails is not asked more often
+		}
+		select {
+		case <-time.After(pace.Jitter(pause)):
+		case <-wake:
+			pace.Sleep(ctx, wakeEvery-time.Since(woken))
+			woken = time.Now()
+		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// saveAtStop saves the unstored records, as this may be the last pod that has them.
+func (j *journal) saveAtStop(ctx context.Context) {
+	if j.hasUnstored() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTime)
+		defer cancel()
+		j.note(j.keepUp(ctx))
 	}
 }
 
@@ -194,7 +222,7 @@ func (j *journal) keepUp(ctx context.Context) error {
 		return err
 	}
 	if len(checkpoints) == 0 {
-		j.book.awaitOlderProcess(ctx)
+		j.book.awaitPods(ctx)
 	}
 	b, began := j.book, j.book.now()
 	b.noteCheckpoint(checkpoints.at(0))
@@ -211,6 +239,7 @@ func (j *journal) keepUp(ctx context.Context) error {
 		return err
 	}
 	there := parseNames(names)
+	j.noteWriters(there)
 	if listFrom != from {
 		if err = j.readOvertaken(ctx, there, from); err != nil {
 			return err
@@ -349,6 +378,7 @@ func (j *journal) fetch(ctx context.Context, names []string) (sealed.Unopened, e
 		} else {
 			j.book.take(records)
 		}
+		j.noteStored(records)
 		return nil
 	})
 }

@@ -116,7 +116,7 @@ func (b *Book) answerPods() {
 		if batch(body).check() != nil {
 			return nil
 		}
-		b.takeWhole(body)
+		b.takeFromPod(body, b.takeWhole)
 		return []byte{}
 	})
 	b.config.Pods.Handle(digestsCall, func(context.Context, []byte) []byte {
@@ -152,7 +152,10 @@ func (b *Book) followPods(ctx context.Context) {
 			b.complete()
 		}
 		pause := compareEvery
-		if b.Incomplete() {
+		switch {
+		case !b.waited() && !b.askedPods.Load():
+			pause = tellAgain
+		case b.Incomplete(), !b.waited() && !(learned && b.heardPods.Load()): // a rollout may soon stop a pod that is late
 			pause = learnEvery
 		}
 		select {
@@ -167,10 +170,10 @@ func (b *Book) followPods(ctx context.Context) {
 // compare fetches records that only other pods have. It reports whether this pod now has all:
 // because one pod had them all, or, without stores, because all pods have answered.
 func (b *Book) compare(ctx context.Context) (complete bool) {
-	answered, taken := true, false
+	answered, heard, taken := true, true, false
 	for pod, answer := range b.config.Pods.Call(ctx, digestsCall, nil) {
 		if len(answer) != 1+8*shardCount || !b.takeShards(ctx, pod.Name, answer[1:]) {
-			answered = false
+			answered, heard = false, pod.Name == cluster.Unknown // that one comes alone
 			if pod.Name == cluster.Unknown && !slices.Contains(slices.Collect(maps.Values(b.Works())), true) {
 				b.cutOff.Store(true)
 			}
@@ -178,6 +181,8 @@ func (b *Book) compare(ctx context.Context) (complete bool) {
 		}
 		complete, taken = complete || answer[0] == 1, true
 	}
+	b.heardPods.CompareAndSwap(false, heard)
+	b.askedPods.Store(true)
 	if b.config.TakesOver && taken && !complete && len(b.journals) > 0 && time.Since(b.started) >= takeOverTime {
 		b.tookOver.Store(true)
 	}
@@ -204,7 +209,7 @@ func (b *Book) takeShards(ctx context.Context, pod string, digests []byte) bool 
 		if records := batch(answer[2:]); n == 0 || n > len(wanted) || records.check() != nil {
 			return false
 		} else {
-			b.take(records)
+			b.takeFromPod(records, b.take)
 		}
 		wanted = wanted[n:]
 	}

@@ -16,6 +16,8 @@ const (
 	// secondTime is how long the other stores may take after the first one was read: 10 s. The
 	// latest changes may be only in those.
 	secondTime = 10 * time.Second
+	// podsTime is how long a pod with an empty store waits for pods that do not answer: 30 s, half of what a live upgrade may take.
+	podsTime = 30 * time.Second
 )
 
 var errNoRecords = errors.New("people's changes have not arrived yet, neither from a store nor from another pod")
@@ -24,10 +26,10 @@ var errNoRecords = errors.New("people's changes have not arrived yet, neither fr
 // that this one replaces.
 func (b *Book) waited() bool { return b.tookOver.Load() || time.Since(b.started) >= patience }
 
-// awaitOlderProcess waits for the records of the process that this one replaces, which may have had no store. Else an
-// empty store would pass for all records, and would get them only in a later round, which a restart may forestall.
-func (b *Book) awaitOlderProcess(ctx context.Context) {
-	for b.config.TakesOver && b.Incomplete() && !b.waited() && time.Since(b.started) < secondTime {
+// awaitPods waits for the records of the other pods, or of the process that this one replaces, which may have no
+// store. Else an empty store would pass for all records, and a rollout would stop the pods that have them.
+func (b *Book) awaitPods(ctx context.Context) {
+	for b.config.Pods != nil && b.Incomplete() && !b.heardPods.Load() && !b.waited() && time.Since(b.started) < podsTime {
 		if !pace.Sleep(ctx, tellAgain) {
 			return
 		}
@@ -41,6 +43,8 @@ func (b *Book) Ready() error {
 	defer b.mu.Unlock()
 	switch {
 	case b.waited(), b.cutOff.Load():
+	case b.config.Pods != nil && !b.askedPods.Load():
+		return errNoRecords
 	case b.completed.IsZero(), b.told.Load() < b.needed.Load(), b.unread > 0 && time.Since(b.completed) < secondTime:
 		return errNoRecords
 	}

@@ -23,7 +23,8 @@ type world struct {
 	stores []store.Store
 	keys   seal.Keys
 
-	takesOver bool // for pods that are added
+	takesOver          bool          // for pods that are added
+	joinTime, deafTime time.Duration // likewise; see pod.joins and pod.hears
 
 	mu   sync.Mutex // guards pods
 	pods []*pod
@@ -41,6 +42,8 @@ type pod struct {
 	done     chan struct{}
 	slow     time.Duration // how long it takes to put changes in force
 	changed  int
+	joins    time.Time // until then it knows no other pod
+	hears    time.Time // until then none answers it
 }
 
 func newWorld(t *testing.T, stores ...store.Store) *world {
@@ -65,6 +68,7 @@ func (w *world) add(late time.Duration) *pod {
 	defer w.mu.Unlock()
 	p := &pod{world: w, name: fmt.Sprint("pod", len(w.pods), time.Now().UnixNano()), late: late, done: make(chan struct{}),
 		handlers: map[byte]func(context.Context, []byte) []byte{}}
+	p.joins, p.hears = time.Now().Add(w.joinTime), time.Now().Add(w.deafTime)
 	p.Book = Open(Config{
 		Stores: w.stores, Keys: w.keys, Pods: p, Log: slog.New(slog.DiscardHandler), TakesOver: w.takesOver,
 		Now:     func() time.Time { return time.Now().Add(p.late) },
@@ -103,7 +107,12 @@ func (p *pod) kill() {
 	<-p.done
 }
 
-func (p *pod) Ready() error { return nil }
+func (p *pod) Ready() error {
+	if time.Now().Before(p.joins) {
+		return errSlow
+	}
+	return nil
+}
 
 func (p *pod) Handle(kind byte, f func(context.Context, []byte) []byte) { p.handlers[kind] = f }
 
@@ -114,7 +123,7 @@ func (p *pod) Call(ctx context.Context, kind byte, body []byte, to ...string) it
 				continue
 			}
 			var answer []byte
-			if !other.cut && !p.cut {
+			if !other.cut && !p.cut && !time.Now().Before(p.hears) {
 				time.Sleep(5 * time.Millisecond)
 				answer = other.handlers[kind](ctx, slices.Clone(body))
 			}
