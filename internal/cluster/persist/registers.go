@@ -297,6 +297,7 @@ func (r *Registers) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		done := r.round(ctx, !isClosed(r.tried))
 		if !isClosed(r.tried) {
+			_ = r.flush(ctx) // what pods without a store have passed on, before a rollout stops them
 			close(r.tried)
 		}
 		r.eachStore(func(f *follower) { f.compact(ctx) })

@@ -64,6 +64,9 @@ func (t *Tables) Run(ctx context.Context) {
 			return
 		}
 	}
+	if t.Inherited && t.latest == "" { // the store was just added, so a kill would lose more than the last minutes
+		_ = t.write(ctx) // or when the next one is due
+	}
 	due := time.Now().Add(pace.Jitter(snapshotEvery))
 	var covered, before uint64 // Pod.Changes: as far as a snapshot has them, and at the last look
 	for pace.Sleep(ctx, pace.Jitter(lookEvery)) {
