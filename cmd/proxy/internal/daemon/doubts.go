@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -49,13 +50,40 @@ func (st *storeStatus) reportDoubts(r *report) {
 			r.say(problem.StoreRestored, s.Name(), st.describeReturn()+" When you have checked all this, "+confirmStores, "%s", what)
 		}
 	}
-	if st.mayLackTenants() {
-		r.say(problem.StoreEmpty, "", "That is normal at the first start. Otherwise stop Sluice and mount the disk: mail for tenants of the API is rejected meanwhile.",
-			"The stores were empty when Sluice started, so it knows no tenant of the API")
-	} else if stores := st.marks.Stores(); len(stores) > 0 && !stores[0].State().Empty.IsZero() && st.site.HasModel() {
-		r.say(problem.StoreEmpty, "", "That is normal at the first start. Otherwise stop Sluice and mount the disk: the model reads their mail meanwhile.",
-			"The stores were empty when Sluice started, so it knows of no tenants who have turned the language model off in the console")
+	if stores := st.marks.Stores(); len(stores) > 0 && !stores[0].State().Empty.IsZero() {
+		st.reportEmptyStart(r)
 	}
+}
+
+// reportEmptyStart says what the site lacks because all stores were empty. At what looks like a first start, it does so
+// only if mail could bounce or reach a language model.
+func (st *storeStatus) reportEmptyStart(r *report) {
+	var loss, effect string
+	switch {
+	case st.mayLackTenants():
+		loss, effect = "it knows no tenant of the API", "mail for tenants of the API is rejected meanwhile"
+	case st.site.HasModel():
+		loss, effect = "it knows of no tenants who have turned the language model off in the console", "the model reads their mail meanwhile"
+	case st.isOldSite:
+		loss, effect = "lists, settings and mail that were stored are missing", "mail is judged without those lists and settings meanwhile"
+	default:
+		return
+	}
+	if slices.Contains(st.site.Installation().ShadowInForce, "shadow") {
+		loss += `. Protection is off, as the configuration has "shadow: true"`
+	}
+	r.say(problem.StoreEmpty, "", "That is normal at the first start. Otherwise stop Sluice and mount the disk: "+effect+`. To go on without, run "sluice confirm stores".`,
+		"The stores were empty when Sluice started, so %s", loss)
+}
+
+// firstStartTime is how long after the last edit of the configuration a start may be the first with its stores: 1 hour.
+const firstStartTime = time.Hour
+
+// isConfigOld reports whether the configuration file is too old for a first start. Sluice writes nothing outside its
+// stores, so there is no other sign of an earlier one.
+func isConfigOld(path string, now time.Time) bool {
+	info, err := os.Stat(path)
+	return err == nil && now.Sub(info.ModTime()) > firstStartTime
 }
 
 // isRestored reports whether a store was put back from a copy, and no operator has confirmed it yet.
@@ -71,10 +99,9 @@ func describeSpan(d time.Duration) string {
 	return fmt.Sprintf("%.0f minutes", d.Minutes())
 }
 
-// mayLackTenants reports whether empty stores are the reason why no tenant is provisioned.
+// mayLackTenants reports whether the site provisions tenants, and has none.
 func (st *storeStatus) mayLackTenants() bool {
-	stores := st.marks.Stores()
-	if len(stores) == 0 || stores[0].State().Empty.IsZero() || !st.site.Provisions() {
+	if !st.site.Provisions() {
 		return false
 	}
 	for range st.site.Book().All(settings.Tenant) {

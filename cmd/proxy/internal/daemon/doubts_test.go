@@ -32,7 +32,9 @@ type storedSite struct {
 	secrets string
 	key     string
 	home    *smtptest.Server
-	isDown  bool // home is not reached
+	isDown  bool          // home is not reached
+	more    string        // in place of the section provision
+	age     time.Duration // of the configuration file
 	offset  atomic.Int64
 	log     *logBuffer
 	stop    func()
@@ -76,12 +78,15 @@ shutdown: {delay: 0s}
 routes:
   - {tenant: school, domains: [school.test], servers: [{address: %q}], tls: none, spool: {after: 0s}}
   - {name: customers, servers: [{address: %[1]q}], tls: none}
-provision: {route: customers}
+%s
 quarantine: vault
 console: {secret: [%s]}
 stores: [%s]
 vault: {key: %s}
-`, server, s.secrets, cmp.Or(stores, `{name: disk, url: "file://`+s.folder+`"}`), s.key))
+`, server, cmp.Or(s.more, "provision: {route: customers}"), s.secrets, cmp.Or(stores, `{name: disk, url: "file://`+s.folder+`"}`), s.key))
+	if err := os.Chtimes(o.Source.File, time.Time{}, time.Now().Add(-s.age)); err != nil {
+		s.t.Fatal(err)
+	}
 	p, err := New(s.t.Context(), mustLoad(s.t, o.Source), o)
 	if err != nil {
 		s.t.Fatal(err)
@@ -335,6 +340,25 @@ func TestNewStoresAreNoAnswer(t *testing.T) {
 	s.start(0)
 	s.ask("GET /quarantine", "held before")
 	s.wantIn("the tenant", s.send("ann@shop.test"), "250 ")
+}
+
+func TestEmptyStartWarnsUnlessItIsTheFirst(t *testing.T) {
+	t.Parallel()
+	s := newStoredSite(t)
+	s.more = "shadow: true"
+	s.start(0)
+	s.wantIn("first start", s.shown(), "!were empty")
+	s.age = oneDay
+	s.start(0)
+	s.wantIn("restart without any change", s.shown(), "!were empty")
+	s.folder = t.TempDir()
+	s.start(0)
+	s.wantIn("emptied", s.shown(), "were empty", "Protection is off")
+	s.folder, s.more = t.TempDir(), "shadow: false"
+	s.start(0)
+	s.wantIn("without shadow mode", s.shown(), "were empty", "!Protection is off")
+	s.confirm("stores")
+	s.wantIn("confirmed", s.shown(), "!were empty")
 }
 
 func TestEmptyAndEmptiedFolder(t *testing.T) {

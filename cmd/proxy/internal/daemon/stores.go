@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"sync"
+	"time"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
@@ -24,11 +25,12 @@ type storage struct {
 	marks     *storemark.Set
 	clock     *storemark.Clock // for all that expires
 	watched   []*storewatch.Store
+	isOldSite bool // see isConfigOld
 }
 
 func openStores(conf site.Config, o Options, pod *pod, log *slog.Logger) (*storage, error) {
 	key := pod.Key("console")
-	st := &storage{keys: seal.New(key[:])}
+	st := &storage{keys: seal.New(key[:]), isOldSite: isConfigOld(locateFile(o.Source), time.Now())}
 	if len(conf.Console.Secret) > 0 {
 		st.keys = seal.New(consoleSecrets(conf)...)
 	}

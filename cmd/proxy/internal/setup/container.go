@@ -66,6 +66,10 @@ func PrepareContainer(ctx context.Context, h *Host, environ []string, retry <-ch
 		p.notef("%s", describeLLM(model.conf))
 		model, err = nil, model.turnOn()
 	}
+	if key, err := os.Stat(p.locate(consoleSecret)); err == nil && !h.has(ownConfig) {
+		// The proxy tells an emptied store from a first start by the file's age, so that has to be the volume's.
+		_ = os.Chtimes(h.path(ConfigFile), time.Time{}, key.ModTime()) // else only that warning is lost
+	}
 	if retry == nil && err == nil {
 		err = p.checkContainer(ctx, environ)
 	}

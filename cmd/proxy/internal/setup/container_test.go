@@ -140,3 +140,15 @@ func FuzzVariables(f *testing.F) {
 		}
 	})
 }
+
+func TestContainerConfigurationIsAsOldAsTheVolume(t *testing.T) {
+	h, made := newContainer(t), time.Unix(1e9, 0)
+	h.mustPrepare("SETUP_STORE=mail")
+	if err := os.Chtimes(h.path(volumeKeys+"/console.secret"), made, made); err != nil {
+		t.Fatal(err)
+	}
+	h.mustPrepare("SETUP_STORE=mail")
+	if info, err := os.Stat(h.path(ConfigFile)); err != nil || !info.ModTime().Equal(made) {
+		t.Error(info, err)
+	}
+}
