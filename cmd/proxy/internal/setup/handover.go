@@ -25,6 +25,13 @@ const (
 	// upgradeWait bounds the wait for a new process: 90 s, as the old one gives it up after 60.
 	upgradeWait = 90 * time.Second
 	pollEvery   = 100 * time.Millisecond
+	// showTries is how often systemd is asked before a property counts as unknown: 3.
+	showTries = 3
+)
+
+var (
+	errNotUpgraded   = errors.New(`no new process has taken over; "journalctl -u sluice" has the reason`)
+	errMayBeUpgraded = errors.New("it is not known whether a new process has taken over")
 )
 
 // installStore puts next in force by live upgrades: a reload opens no store, and a restart would forget what is to be stored.
@@ -32,10 +39,13 @@ func (c *Addition) installStore(ctx context.Context, old, next string, out io.Wr
 	h, w := c.plan.host, &writer{host: c.plan.host}
 	ctx = context.WithoutCancel(ctx) // else it would be unknown which file is in force
 	err := c.writeStore(ctx, w, old, next)
-	isRunning := findProcess(ctx, h) != ""
+	isRunning := findProcess(ctx, h) != "" || systemctl(ctx, h, "is-active", "--quiet", "sluice.service") == nil
 	if err == nil && isRunning {
 		fmt.Fprintln(out, "Handing over to a new process. Messages under way finish first.")
 		err = upgradeLive(ctx, h)
+	}
+	if errors.Is(err, errMayBeUpgraded) { // it may be storing mail already
+		return fmt.Errorf("%w, so %s keeps the store. Before you restart, run this command again to check that", err, ConfigFile)
 	}
 	if err != nil {
 		return errors.Join(err, cmp.Or(w.takeBack(), errors.New(ConfigFile+" is as it was, and the service was not restarted")))
@@ -126,36 +136,49 @@ func mountFolder(ctx context.Context, h *Host) error {
 }
 
 // upgradeLive returns when a new process serves, and the old one has ended, which passes on the history last.
+// After any error but errMayBeUpgraded, the old one serves on.
 func upgradeLive(ctx context.Context, h *Host) error {
-	hasFailed := func() bool { return showService(ctx, h, "StatusText") == process.UpgradeFailed }
-	old, isStale := findProcess(ctx, h), hasFailed() // an earlier attempt leaves its status
-	if err := systemctl(ctx, h, "kill", "--kill-who=main", "--signal=USR2", "sluice.service"); err != nil {
-		return err
+	old := findProcess(ctx, h)
+	if old == "" {
+		return errors.New("systemd names no process of sluice.service")
 	}
-	for limit := time.Now().Add(upgradeWait); findProcess(ctx, h) == old && time.Now().Before(limit); time.Sleep(pollEvery) {
-		if !hasFailed() {
-			isStale = false
-		} else if !isStale {
+	status := showService(ctx, h, "StatusText")
+	isStale := status == process.UpgradeFailed // an earlier attempt leaves its status
+	// If systemctl fails, it may have sent the signal nevertheless.
+	unsent := systemctl(ctx, h, "kill", "--kill-who=main", "--signal=USR2", "sluice.service")
+	for limit := time.Now().Add(upgradeWait); ; time.Sleep(pollEvery) {
+		now, isLate := findProcess(ctx, h), time.Now().After(limit)
+		if now != old && now != "" {
 			break
 		}
+		status = cmp.Or(showService(ctx, h, "StatusText"), status)
+		hasFailed := status == process.UpgradeFailed
+		isStale = isStale && hasFailed
+		switch {
+		case now == old && (hasFailed && !isStale || isLate && (hasFailed || unsent != nil)):
+			return cmp.Or(unsent, errNotUpgraded)
+		case isLate:
+			return errMayBeUpgraded
+		}
 	}
-	if now := findProcess(ctx, h); now == old || now == "" {
-		return errors.New(`no new process has taken over; "journalctl -u sluice" has the reason`)
-	}
-	for old != "" && h.has("/proc/"+old) { // its settings under shutdown bound this
+	for h.has("/proc/" + old) { // its settings under shutdown bound this
 		time.Sleep(pollEvery)
 	}
 	return nil
 }
 
-// findProcess returns the id of the service's main process, or "" if it has none.
+// findProcess returns the id of the service's main process, or "" if it has none or systemd does not say.
 func findProcess(ctx context.Context, h *Host) string {
 	return strings.TrimPrefix(showService(ctx, h, "MainPID"), "0")
 }
 
 func showService(ctx context.Context, h *Host, property string) string {
-	value, _ := h.Run(ctx, nil, "systemctl", "show", "--property="+property, "--value", "sluice.service") // then it has none
-	return strings.TrimSpace(value)
+	for range showTries {
+		if value, err := h.Run(ctx, nil, "systemctl", "show", "--property="+property, "--value", "sluice.service"); err == nil {
+			return strings.TrimSpace(value)
+		}
+	}
+	return ""
 }
 
 func systemctl(ctx context.Context, h *Host, args ...string) error {

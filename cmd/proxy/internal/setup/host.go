@@ -117,6 +117,8 @@ func runProgram(ctx context.Context, as *syscall.Credential, program string, arg
 	var stderr bytes.Buffer
 	c := exec.CommandContext(ctx, program, args...)
 	c.Dir, c.Stderr, c.SysProcAttr = "/", &stderr, &syscall.SysProcAttr{Credential: as}
+	// A step with the service that must not be cancelled must not get the terminal's Ctrl-C either.
+	c.SysProcAttr.Setpgid = program == "systemctl" && ctx.Done() == nil
 	out, err := c.Output()
 	if err != nil {
 		err = fmt.Errorf("%s: %s", filepath.Base(program), cmp.Or(strings.TrimSpace(stderr.String()), err.Error()))

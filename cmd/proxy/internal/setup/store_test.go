@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"sluice/cmd/proxy/internal/process"
+	"sluice/internal/testkit/smtptest"
 )
 
 // newHostWithoutStore returns a stopped host that is set up. edits are pairs of old and new text of its file.
@@ -129,5 +130,44 @@ func TestFailedStoreIsTakenBack(t *testing.T) {
 			h.outputs["systemctl reload"] = "!needs a restart"
 			wantWords(t, h.addStore(storeSettings, true), "do not restart it")
 		})
+	}
+}
+
+// Once the signal is sent, a new process may be storing mail, whatever systemctl answers.
+func TestInterruptedHandOverKeepsTheStore(t *testing.T) {
+	for failures, want := range map[int]string{1: "in force now", 2: "in force now", 20: "in force now", 1e6: "keeps the store"} {
+		t.Run(fmt.Sprint(failures), func(t *testing.T) {
+			const pid = "systemctl show --property=MainPID"
+			h, left := newHostWithoutStore(t), 0
+			h.write("/proc/7/mountinfo", "")
+			h.outputs["systemctl is-active"], h.outputs[pid] = "", "7"
+			h.Run = func(ctx context.Context, as *syscall.Credential, program string, args ...string) (string, error) {
+				if args[0] == "kill" {
+					h.outputs[pid], left = h.outputs[pid]+"1", failures
+					h.write(stateFolder+"/mark", "")
+					_ = os.RemoveAll(h.path("/proc"))
+				}
+				if left--; left >= 0 {
+					return "", syscall.EINTR
+				}
+				return h.run(ctx, as, program, args...)
+			}
+			smtptest.Bubble(t, func(t *testing.T) { wantWords(t, h.addStore(storeMail, true), want) })
+			if !h.load().HasVault() {
+				t.Errorf("after %d failures the file has no vault", failures)
+			}
+		})
+	}
+}
+
+// A terminal sends Ctrl-C to a process group.
+func TestSystemctlHasItsOwnProcessGroup(t *testing.T) {
+	folder := t.TempDir()
+	if err := os.Symlink("/bin/sh", folder+"/systemctl"); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", folder)
+	if _, err := runProgram(context.WithoutCancel(t.Context()), nil, "systemctl", "-c", "kill -0 -$$"); err != nil {
+		t.Error(err)
 	}
 }
