@@ -5,6 +5,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,7 +29,7 @@ func TestRedisKinds(t *testing.T) {
 			setup.TLS = smtptest.TheCA()
 			r := smtptest.StartRedisWith(t, setup)
 			c := withTLS(Config{Redis: r.URL, RedisWait: time.Minute})
-			if got := c.CheckRedis(t.Context()); !got.Works || got.Problem != "" || strings.Contains(got.Found, "Cluster") != (setup.Shards > 0) {
+			if got := checkInTime(t, c, r.Nodes...); !got.Works || got.Problem != "" || strings.Contains(got.Found, "Cluster") != (setup.Shards > 0) {
 				t.Fatalf("the check says: %v", got)
 			}
 			for _, node := range r.Nodes {
@@ -54,18 +55,36 @@ func TestRedisKinds(t *testing.T) {
 
 			stranger, anonymous := c, c
 			stranger.RedisRoots, anonymous.RedisCertificate = smtptest.NewCA().Pool(), nil
-			if got := stranger.CheckRedis(t.Context()); got.Works || !strings.Contains(got.Problem, "redis_ca") {
+			if got := checkInTime(t, stranger); got.Works || !strings.Contains(got.Problem, "redis_ca") {
 				t.Errorf("with another authority: %v", got)
 			}
-			if got := anonymous.CheckRedis(t.Context()); got.Works { // the reason may be a mere reset
+			if got := checkInTime(t, anonymous); got.Works { // the reason may be a mere reset
 				t.Errorf("without a certificate: %v", got)
 			}
 			r.Nodes[len(r.Nodes)-1].Do("ACL SETUSER pod -zremrangebyscore") // only a script needs it
-			if got := c.CheckRedis(t.Context()); got.Works || !strings.Contains(got.Problem, "cluster.md#what-redis-needs") {
+			if got := checkInTime(t, c); got.Works || !strings.Contains(got.Problem, "cluster.md#what-redis-needs") {
 				t.Errorf("without a right: %v", got)
 			}
 		})
 	}
+}
+
+// checkInTime returns the first result of CheckRedis that is not a time-out. Its limits are in real time, which a busy
+// machine can exceed. A check that was cut off may have left keys, so the given nodes are emptied then.
+func checkInTime(t *testing.T, c Config, emptied ...*smtptest.Redis) (got CheckResult) {
+	t.Helper()
+	timeout := regexp.MustCompile(`in time|timeout|deadline exceeded`)
+	smtptest.Await(t, smtptest.Patience, "check that ends in time", func() bool {
+		if got = c.CheckRedis(t.Context()); !timeout.MatchString(got.Problem) {
+			return true
+		}
+		t.Log(got)
+		for _, node := range emptied {
+			node.Do("FLUSHALL")
+		}
+		return false
+	})
+	return got
 }
 
 // checkNewSecret checks that labels keep their value and age under a new secret.
