@@ -39,9 +39,10 @@ type gossip struct {
 	cut   context.CancelFunc // ends ctx, which aborts dialing
 
 	// After the start, these belong to join.
-	self    string          // this pod's host and port, as other pods know it
-	basis   basis           // of self
-	aliases map[string]bool // addresses at which a pod answers that announces another
+	self     string          // this pod's host and port, as other pods know it
+	basis    basis           // of self
+	aliases  map[string]bool // addresses at which a pod answers that announces another
+	expected map[string]bool // addresses of the other pods that there should be
 
 	listMu  sync.Mutex // guards stopped, and list against join, which alone changes it
 	list    *memberlist.Memberlist

@@ -71,6 +71,11 @@ func (p *Peer) join(ctx context.Context, g *gossip, port uint16) {
 			}
 			failures[a].failed(p.log, a, err)
 		}
+		var listed time.Time
+		if round > 1 || len(g.members()) > 0 { // the pods that were there before report who has been missing for longer
+			listed = time.Now()
+		}
+		p.nodes.expect(g.expected, listed)
 		pause := joinAgain
 		if len(strangers) > 0 || failed || g.basis == noBasis {
 			pause = joinMissing
@@ -189,7 +194,10 @@ func (p *Peer) unjoined(g *gossip, found [][]netip.AddrPort) (addresses []string
 			addresses = append(addresses, strangers...)
 		}
 	}
-	p.expected.Store(int64(len(known) + len(missing)))
+	g.expected = missing
+	maps.Copy(g.expected, known)
+	delete(g.expected, g.self)
+	p.expected.Store(int64(1 + len(g.expected)))
 	slices.Sort(addresses)
 	addresses = slices.Compact(addresses)
 	rand.Shuffle(len(addresses), func(i, j int) { addresses[i], addresses[j] = addresses[j], addresses[i] })

@@ -25,6 +25,7 @@ type node struct {
 	confirmed  uint64    // number of our last change that it has
 	slowUntil  uint64    // if not 0, only patient waiters wait for it before it has this change
 	backlog    uint64    // number of its last change before the stream began; 0: we have it
+	hadStream  bool      // it has been connected
 	dialFailed bool      // the last attempt to dial it has failed
 	seen       time.Time // when it was last connected or a member
 }
@@ -34,14 +35,15 @@ type nodes struct {
 	self string
 	last func() uint64 // returns the number of our last change
 
-	mu      sync.Mutex // guards the rest
-	byName  map[string]*node
-	waiters []*waiter
-	news    chan struct{} // closed at the next change of any node
+	mu       sync.Mutex // guards the rest
+	byName   map[string]*node
+	expected map[string]expectedPod // by address
+	waiters  []*waiter
+	news     chan struct{} // closed at the next change of any node
 }
 
 func newNodes(self string, last func() uint64) *nodes {
-	return &nodes{self: self, last: last, byName: map[string]*node{}, news: make(chan struct{})}
+	return &nodes{self: self, last: last, byName: map[string]*node{}, expected: map[string]expectedPod{}, news: make(chan struct{})}
 }
 
 // node returns the node with this name, and adds it if it is new. Call it with mu held.
@@ -67,7 +69,7 @@ func (a *nodes) join(s *stream, name string, last uint64, c card) (first bool) {
 			old.conn.Close()
 		}
 	}
-	s.node = n
+	s.node, n.hadStream = n, true
 	n.streams = append(n.streams, s)
 	a.changed()
 	return len(n.streams) == 1
@@ -130,7 +132,8 @@ func (a *nodes) setMembers(members []member) {
 	for _, m := range members {
 		n := a.node(m.name)
 		n.address, n.seen = m.address, time.Now()
-		if len(n.streams) == 0 {
+		a.expected[m.address] = expectedPod{last: n}
+		if len(n.streams) == 0 && n.card.state != Draining { // only streams tell that a pod leaves
 			n.card = m.card
 		}
 	}

@@ -21,3 +21,6 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 
 // Jitter returns d, plus or minus up to a quarter at random. d must not be negative.
 func Jitter(d time.Duration) time.Duration { return d*3/4 + rand.N(d/2+1) }
+
+// Rollout is how long a rollout may take to replace one pod: 2 minutes. A start takes one at most.
+const Rollout = 2 * time.Minute

@@ -33,6 +33,8 @@ type report struct {
 	LastHour int           // messages
 	Minute   int           // messages of the last whole minute
 	Mail     *lasthour.Sum `json:",omitempty"` // nil from pods up to 0.7.0
+	// KnowsRollouts is false from pods up to 0.8.0, which take a pod that has left in order for missing.
+	KnowsRollouts bool
 
 	isTimed bool // the timer has asked, so nobody waits for it, and what works is not tested
 }
@@ -50,11 +52,11 @@ func (r *report) waitFor(person time.Duration) time.Duration {
 
 // report fills in the report of this pod.
 func (p *Proxy) report(ctx context.Context, r *report) {
-	r.Began = p.began
+	r.Began, r.KnowsRollouts = p.began, true
 	r.LastHour, r.Minute = p.recorder.traffic.CountMessages(time.Now())
 	r.Mail = new(p.recorder.traffic.Sum(p.began, time.Now()))
 	if why := p.unready.Load(); why != nil {
-		r.say(problem.PodNotReady, "", "Its log says what it waits for.", "Sluice is not ready: %s", *why)
+		r.say(problem.PodNotReady, "", "Its log says what it waits for.", notReadyText+"%s", *why)
 	}
 	if !p.reloadOK.Load() {
 		r.say(problem.ConfigInvalid, "", "Run \"sluice check-config\" on the file; the previous configuration stays in use until it is fixed.", "The configuration file has an error")
@@ -110,8 +112,8 @@ func (s *statusPage) report(ctx context.Context) report {
 func (s *statusPage) collect(ctx context.Context, r report) report {
 	s.fill(ctx, &r)
 	members := s.pod.Members()
-	if n := s.pod.Expected(); n > len(members) {
-		r.say(problem.PodMissing, "", missingPodsRemedy(s.site.Config()), "Only %d of %d pods are running", len(members), n)
+	if n := s.pod.Missing(); n > 0 {
+		r.say(problem.PodMissing, "", missingPodsRemedy(s.site.Config()), "Only %d of %d pods are running", len(members), len(members)+n)
 	}
 	if slices.ContainsFunc(members[1:], func(m cluster.Member) bool { return !m.SameConfig(members[0]) }) {
 		r.say(problem.ConfigDiffers, "", `"sluice cluster status" shows which differ. Give them the same file and reload.`, "Not all pods have the same configuration")
@@ -206,12 +208,22 @@ func (s *statusPage) gather(ctx context.Context, body []byte) console.Status {
 		if m.Name == cluster.Unknown {
 			continue // no pod: the fault of Redis is among the problems
 		}
+		if answer == nil && s.pod.IsJoiningOrLeaving(m.Name) {
+			isIncomplete = true
+			continue
+		}
 		var r report
 		if answer == nil || json.Unmarshal(answer, &r) != nil {
 			add(m, nil)
 			continue
 		}
+		r.dropRolloutProblems(time.Now())
 		add(m, &r)
+	}
+	for i := range found {
+		if found[i].Code == problem.ConfigDiffers && isRollingOut(all.Pods, time.Now()) {
+			found[i].Severity = problem.Advice
+		}
 	}
 	all.Mail = mail.Hour()
 	all.Mail.Incomplete = isIncomplete

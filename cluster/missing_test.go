@@ -1,0 +1,61 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+
+	"sluice/internal/cluster/pace"
+	"sluice/internal/testkit/smtptest"
+)
+
+func TestOnlyARolloutExplainsAMissingPod(t *testing.T) {
+	other := member{name: "other", address: "127.0.0.2:7946", card: card{state: Ready}}
+	listed := map[string]bool{other.address: true}
+	end := func(a *nodes, last State) {
+		a.setMembers([]member{other})
+		a.update(a.byName[other.name], card{state: last})
+		a.setMembers([]member{other}) // memberlist has an older card
+		a.setMembers(nil)
+		a.expect(listed, time.Now())
+	}
+	for name, c := range map[string]struct {
+		happen     func(*nodes)
+		now, later int
+	}{
+		"absent from the start": {func(a *nodes) { a.expect(listed, time.Time{}) }, 1, 1},
+		"added":                 {func(a *nodes) { a.expect(listed, time.Now()) }, 0, 1},
+		"crashed":               {func(a *nodes) { end(a, Ready) }, 1, 1},
+		"stopped":               {func(a *nodes) { end(a, Draining) }, 0, 1},
+		"scaled down":           {func(a *nodes) { end(a, Draining); a.expect(nil, time.Now()) }, 0, 0},
+		"replaced":              {func(a *nodes) { end(a, Ready); a.setMembers([]member{{name: "next", address: other.address}}) }, 0, 0},
+	} {
+		smtptest.Bubble(t, func(t *testing.T) {
+			p := New(Config{})
+			c.happen(p.nodes)
+			time.Sleep(pace.Rollout - time.Second)
+			now := p.Missing()
+			time.Sleep(time.Second)
+			if later := p.Missing(); now != c.now || later != c.later {
+				t.Errorf("%s: %d pods are missing, and later %d; want %d and %d", name, now, later, c.now, c.later)
+			}
+		})
+	}
+}
+
+func TestWhoNeedNotAnswer(t *testing.T) {
+	p, s := New(Config{}), new(stream)
+	want := func(when string, is bool) {
+		if p.IsJoiningOrLeaving("other") != is {
+			t.Errorf("%s: want %v", when, is)
+		}
+	}
+	p.nodes.setMembers([]member{{name: "other", address: "127.0.0.2:7946"}})
+	want("before it is dialed", true)
+	p.nodes.dialFailed("other")
+	want("behind a firewall", false)
+	p.nodes.join(s, "other", 0, card{state: Ready})
+	p.nodes.leave(s)
+	want("after a crash", false)
+	p.nodes.update(s.node, card{state: Draining})
+	want("after a stop", true)
+}
