@@ -80,12 +80,12 @@ func TestChartExposesMail(t *testing.T) {
 	checkPrinted(t, "map[externalTrafficPolicy:Local ipFamilyPolicy:PreferDualStack loadBalancerClass:a.test/b loadBalancerIP:192.0.2.1 loadBalancerSourceRanges:[::/0] type:LoadBalancer] 30025",
 		describe(objects, "mail"))
 	checkPrinted(t, "map[externalTrafficPolicy:Local ipFamilies:[IPv6] type:NodePort] 30026", describe(objects, "mail-relay"))
-	config := findObject[*corev1.ConfigMap](t, "mail", objects).Data["sluice.yaml"]
+	config := findConfig(t, objects).Data["sluice.yaml"]
 	checkPrinted(t, "true true", strings.Contains(config, `":2525"`), strings.Contains(config, `":2526"`))
 
 	objects = renderFor(t, several, "service: {type: ClusterIP, nodePort: 30025, loadBalancerClass: a.test/b}, ", "v1.34.0")
 	checkPrinted(t, "map[type:ClusterIP] 0", describe(objects, "mail"))
-	checkPrinted(t, "true", strings.Contains(findObject[*corev1.ConfigMap](t, "mail", objects).Data["sluice.yaml"], "0.0.0.0:2525"))
+	checkPrinted(t, "true", strings.Contains(findConfig(t, objects).Data["sluice.yaml"], "0.0.0.0:2525"))
 	checkPrinted(t, "admin", findObject[*corev1.Service](t, "mail-pods", objects).Spec.Ports[3].TargetPort.StrVal)
 }
 

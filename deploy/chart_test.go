@@ -105,11 +105,7 @@ func checkConfig(t *testing.T, program string, d *appsv1.Deployment, objects []k
 	root := mountVolumes(t, program, d.Spec.Template.Spec)
 	below := strings.NewReplacer("/run/secrets", root+"/run/secrets", "/etc/sluice", root+"/etc/sluice")
 	check := exec.Command(program, "check-config", "--strict", root+"/etc/sluice/sluice.yaml")
-	for _, object := range objects {
-		if m, ok := object.(*corev1.ConfigMap); ok && m.Name == "mail" {
-			writeFile(t, root+"/etc/sluice/sluice.yaml", below.Replace(m.Data["sluice.yaml"]))
-		}
-	}
+	writeFile(t, root+"/etc/sluice/sluice.yaml", below.Replace(findConfig(t, objects).Data["sluice.yaml"]))
 	for _, v := range d.Spec.Template.Spec.Containers[0].Env {
 		if v.ValueFrom != nil && v.ValueFrom.FieldRef.FieldPath == "status.podIP" {
 			v.Value = "2001:db8::7"

@@ -94,7 +94,7 @@ networkPolicy:
   console: []   # your Ingress
   admin: []     # Prometheus
 
-# limits.memory is 1 GiB by default; docs/install.md#sizing says what is needed besides.
+# An unset config.limits.memory is 1 GiB, or less if the limit here is below 2432Mi: docs/install.md#sizing.
 # Go's soft memory limit is at most 90 % of the limit here.
 resources:
   requests: {cpu: 500m, memory: 1Gi}

@@ -80,6 +80,42 @@
 {{- toYaml $config }}
 {{- end }}
 
+{{- /* The text of sluice.yaml. */}}
+{{- define "sluice.file" }}
+{{- $relay := .Values.relay | default dict -}}
+listeners:
+  - address: "{{ include "sluice.listenHost" .Values.service }}:2525"
+    {{- if .Values.proxyProtocol.enabled }}
+    proxy_protocol: {trusted: {{ toJson .Values.proxyProtocol.trustedCIDRs }}}
+    {{- end }}
+    {{- if .Values.tlsSecret }}
+    tls: {cert: /run/secrets/tls/tls.crt, key: /run/secrets/tls/tls.key}
+    {{- end }}
+  {{- if $relay.enabled }}
+  - address: "{{ include "sluice.listenHost" ($relay.service | default dict) }}:2526"
+    name: relay
+    relay: true
+    {{- if ($relay.proxyProtocol).enabled }}
+    proxy_protocol: {trusted: {{ toJson $relay.proxyProtocol.trustedCIDRs }}}
+    {{- end }}
+    {{- if $relay.tlsSecret }}
+    tls: {cert: /run/secrets/relay-tls/tls.crt, key: /run/secrets/relay-tls/tls.key}
+    {{- else if .Values.tlsSecret }}
+    tls: {cert: /run/secrets/tls/tls.crt, key: /run/secrets/tls/tls.key}
+    {{- end }}
+  {{- end }}
+admin: {address: "0.0.0.0:8025"}
+{{- if and .Values.clamd.enabled (not .Values.config.antivirus) }}
+antivirus: {engines: [{name: clamav, address: "{{ .Release.Name }}-clamd:3310", in_memory: true}]}
+{{- end }}
+{{- include "sluice.config" . | nindent 0 }}
+{{- end }}
+
+{{- /* The name of the ConfigMap with that text. Any change to the ConfigMap gives a new name, and so replaces the pods. */}}
+{{- define "sluice.configName" }}
+{{- .Release.Name }}-config-{{ print (include "sluice.file" .) (include "sluice.labels" (list . "proxy")) | sha256sum | trunc 12 }}
+{{- end }}
+
 {{- /* The labels of a pod, from the chart's context, a component and further labels. Selectors use only "app", as they cannot be changed. */}}
 {{- define "sluice.podLabels" }}
 {{- $root := index . 0 }}

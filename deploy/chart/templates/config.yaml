@@ -11,38 +11,20 @@
 {{- if and ($relay.proxyProtocol).enabled (not ($relay.proxyProtocol).trustedCIDRs) }}
 {{- fail "relay.proxyProtocol.trustedCIDRs is missing: only your balancer may say who a client is" }}
 {{- end }}
-{{- $config := include "sluice.config" . }}
-{{- if gt (len $config) 1048576 }}
+{{- $file := include "sluice.file" . }}
+{{- if gt (len $file) 1048576 }}
 {{- fail "config is larger than the 1 MiB of a ConfigMap: put tenants and routes into tenantConfigMaps, or add tenants by the API" }}
 {{- end }}
+{{- /*
+Old pods need their own ConfigMap to restart after a bad upgrade. It is a hook, as Helm leaves those of earlier revisions
+alone. With "resource-policy: keep" instead, Helm 3 could not roll back to it. earlier-configs.yaml removes them.
+*/}}
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: {{ .Release.Name }}, labels: {{ include "sluice.labels" (list . "proxy") }}}
+metadata:
+  name: {{ include "sluice.configName" . }}
+  labels: {{ include "sluice.labels" (list . "proxy") }}
+  annotations: {helm.sh/hook: "pre-install,pre-upgrade,pre-rollback", helm.sh/hook-delete-policy: before-hook-creation}
 data:
   sluice.yaml: |
-    listeners:
-      - address: "{{ include "sluice.listenHost" .Values.service }}:2525"
-        {{- if .Values.proxyProtocol.enabled }}
-        proxy_protocol: {trusted: {{ toJson .Values.proxyProtocol.trustedCIDRs }}}
-        {{- end }}
-        {{- if .Values.tlsSecret }}
-        tls: {cert: /run/secrets/tls/tls.crt, key: /run/secrets/tls/tls.key}
-        {{- end }}
-      {{- if $relay.enabled }}
-      - address: "{{ include "sluice.listenHost" ($relay.service | default dict) }}:2526"
-        name: relay
-        relay: true
-        {{- if ($relay.proxyProtocol).enabled }}
-        proxy_protocol: {trusted: {{ toJson $relay.proxyProtocol.trustedCIDRs }}}
-        {{- end }}
-        {{- if $relay.tlsSecret }}
-        tls: {cert: /run/secrets/relay-tls/tls.crt, key: /run/secrets/relay-tls/tls.key}
-        {{- else if .Values.tlsSecret }}
-        tls: {cert: /run/secrets/tls/tls.crt, key: /run/secrets/tls/tls.key}
-        {{- end }}
-      {{- end }}
-    admin: {address: "0.0.0.0:8025"}
-    {{- if and .Values.clamd.enabled (not .Values.config.antivirus) }}
-    antivirus: {engines: [{name: clamav, address: "{{ .Release.Name }}-clamd:3310", in_memory: true}]}
-    {{- end }}
-    {{- $config | nindent 4 }}
+    {{- $file | nindent 4 }}

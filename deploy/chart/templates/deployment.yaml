@@ -38,7 +38,6 @@ spec:
     metadata:
       labels: {{ include "sluice.podLabels" (list . "proxy" .Values.podLabels (dict "app" .Release.Name)) }}
       annotations:
-        checksum/config: {{ include (print $.Template.BasePath "/config.yaml") . | sha256sum }}   # a change replaces the pods
         {{- /* Pods that are scraped twice count twice. */}}
         {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8025" }}
         {{- if (.Values.podMonitor).enabled }}{{ $scrape = dict }}{{ end }}
@@ -104,7 +103,7 @@ spec:
             - {{ toJson . }}
             {{- end }}
       volumes:
-        - {name: config, configMap: {name: {{ .Release.Name }}}}
+        - {name: config, configMap: {name: {{ include "sluice.configName" . }}}}
         {{- if .Values.secret }}
         - {name: secret, secret: {secretName: {{ .Values.secret }}, defaultMode: 0440}}
         {{- end }}
