@@ -23,6 +23,14 @@ func init() { pkcs7.ContentEncryptionAlgorithm = pkcs7.EncryptionAlgorithmAES256
 // session key and the framing.
 func encodedSize(n int64) int64 { return n*14/10 + 16<<10 }
 
+// CountMemory returns the most that is reserved to encrypt a message of this size with so many keys.
+func CountMemory(size int64, keys int) int64 {
+	if keys == 0 {
+		return 0
+	}
+	return smimeCopies*size + int64(keys)*encodedSize(size)
+}
+
 // pgpHead and pgpTail surround the armour (RFC 3156 section 4). They need the boundary.
 const (
 	pgpHead = "MIME-Version: 1.0\r\n" +

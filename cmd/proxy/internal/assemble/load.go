@@ -51,6 +51,8 @@ type Loaded struct {
 
 	ruleModules map[string]ineffective.Module // see describeRules
 
+	ContainerMemory int64 // the limit of this process's container or unit, in octets; 0: none
+
 	providers      *reputation.Providers // of IP addresses; nil: not known
 	model          *learned.Model        // nil: there is none
 	opener         encryption.Module     // has the keys of relay.decrypt
@@ -59,7 +61,7 @@ type Loaded struct {
 
 // Load reads a configuration, which must not be used if there is an error among the problems. It starts nothing.
 func Load(s config.Source) (l *Loaded, found config.Problems) {
-	l = &Loaded{KnownRules: ListRules()}
+	l = &Loaded{KnownRules: ListRules(), ContainerMemory: readContainerMemory()}
 	l.File, found = config.Load(s, &config.Modules{
 		Rules:       l.KnownRules.listNames(),
 		Attachments: RefusedFiles,

@@ -55,7 +55,7 @@ func (l *Loaded) NewContent(unpacking *unpack.Memory) filter.Content {
 // UnpackMemory returns how much memory unpacking may take for all messages together. It is at least
 // the limit for one message: otherwise the sender of a large one would try again for ever.
 func (l *Loaded) UnpackMemory() int64 {
-	return max(int64(l.Limits.Memory)/UnpackShare, int64(l.Content.Unpack.Memory))
+	return max(l.fitMemory()/UnpackShare, int64(l.Content.Unpack.Memory))
 }
 
 func (b *builder) buildAttachment() []filter.Entry {
@@ -204,7 +204,7 @@ func (l *Loaded) antivirusSettings() antivirus.Settings {
 	s := antivirus.Settings{
 		Convict: antivirus.Conviction(l.Antivirus.Convict),
 		Quorum:  l.Antivirus.Quorum,
-		Memory:  int64(l.Limits.Memory) / ScanShare,
+		Memory:  l.ScanMemory(),
 	}
 	for _, c := range l.Antivirus.Engines {
 		e := antivirus.EngineSettings{

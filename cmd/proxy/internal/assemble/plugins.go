@@ -92,7 +92,7 @@ func (l *Loaded) EventMemory() (size int64) {
 	for _, m := range l.Modules {
 		size += 2 * int64(m.MaxSize) // its own, and those of other modules
 	}
-	return max(size, int64(l.Limits.Memory)/eventShare)
+	return max(size, l.fitMemory()/eventShare)
 }
 
 // startPlugins starts other people's modules and returns them. The caller must put them in force or

@@ -29,7 +29,7 @@ func (c *Loaded) NewSetup(snapshot *policy.Snapshot, modules *filter.Chain) *str
 		BannerDelay:   c.BannerDelay,
 		Tarpit:        c.Connection.Tarpit,
 		Limits: stream.Limits{
-			MaxMessage: int64(c.Limits.MaxMessage), Memory: int64(c.Limits.Memory),
+			MaxMessage: int64(c.Limits.MaxMessage), Memory: c.MessageMemory(),
 			Sessions: c.Limits.Sessions, SessionsPerAddress: c.Limits.SessionsPerAddress,
 			Exempt: c.Limits.Exempt, Recipients: c.Limits.Recipients,
 			Errors: c.Limits.Errors, Unknown: c.Limits.Unknown, IdleCommands: c.Limits.IdleCommands, DataRate: c.Limits.DataRate,

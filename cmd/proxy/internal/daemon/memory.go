@@ -1,13 +1,14 @@
 package daemon
 
 import (
+	"fmt"
+	"log/slog"
 	"math"
 	"os"
 	"runtime/debug"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
-
 	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/problem"
 )
 
 const (
@@ -25,18 +26,17 @@ const (
 // limitMemory sets Go's soft memory limit, unless GOMEMLIMIT is set.
 func (p *Proxy) limitMemory(state *site.State) {
 	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(capMemory(p.countMemory(state), memlimit.FromCgroup))
+		debug.SetMemoryLimit(capMemory(p.countMemory(state), state.Config.ContainerMemory))
 	}
 }
 
 // capMemory returns need, or less if the container or unit has less: above its limit, the kernel would
 // kill the process before Go collects more often.
-func capMemory(need int64, cgroupLimit func() (uint64, error)) int64 {
-	hard, err := cgroupLimit()
-	if err != nil { // there is no limit, or no cgroup
+func capMemory(need, hard int64) int64 {
+	if hard == 0 { // there is no limit, or no cgroup
 		return need
 	}
-	return int64(min(uint64(need), hard/100*cgroupPercent))
+	return min(need, hard/100*cgroupPercent)
 }
 
 // countMemory returns the octets that the proxy may need in a state.
@@ -53,4 +53,33 @@ func (p *Proxy) countMemory(state *site.State) int64 {
 		}
 	}
 	return limit
+}
+
+// watchContainer tells what the container's memory limit means for an unset limits.memory.
+func watchContainer(here *site.Site, log *slog.Logger) service {
+	return service{
+		apply: func(next *site.State) {
+			if c := next.Config; c.FollowsContainer() {
+				log.Info("limits.memory follows the container's memory limit", "container_mib", c.ContainerMemory>>20, "memory_mib", c.MessageMemory()>>20)
+			}
+			for _, p := range checkContainer(next.Config) {
+				log.Warn("the container is too small", "problem", p.What, "remedy", p.Remedy)
+			}
+		},
+		problems: func() []problem.Problem { return checkContainer(here.Config()) },
+	}
+}
+
+// checkContainer returns a problem if the container is too small for the largest messages.
+func checkContainer(c site.Config) []problem.Problem {
+	missing := c.CountMissingMemory()
+	if missing == 0 {
+		return nil
+	}
+	return []problem.Problem{{
+		Code: problem.MemoryShort, Subject: "container", Severity: problem.Advice,
+		What: fmt.Sprintf("Large messages can take Sluice to %d MiB of memory, but its container or unit is killed at %d MiB",
+			(c.ContainerMemory+missing)>>20, c.ContainerMemory>>20),
+		Remedy: "Raise that limit, or lower limits.max_message and content.unpack.memory. See docs/install.md#sizing.",
+	}}
 }

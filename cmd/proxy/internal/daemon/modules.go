@@ -43,13 +43,7 @@ func openModules(conf site.Config, here *site.Site) (*modules, service) {
 				asker.Model.WriteGauges(w)
 			}
 		},
-		memory: func(c site.Config) int64 {
-			octets := c.UnpackMemory() + c.EventMemory()
-			if len(c.Antivirus.Engines) > 0 {
-				octets += int64(c.Limits.Memory) / assemble.ScanShare
-			}
-			return octets
-		},
+		memory: func(c site.Config) int64 { return c.UnpackMemory() + c.EventMemory() + c.ScanMemory() },
 	}
 }
 

@@ -141,6 +141,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"checklist", shadow},
 		{"mail without a route", missingRoutes},
 		{"console", console},
+		{"console's sockets", watchConsoleSockets(here, p.sockets)},
 		{"latest problems", gathering},
 		{"MX records", watchMX(here, phase)},
 		{"directories", directories},
@@ -154,6 +155,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"learning", learning},
 		{"evictions", watchEvictions(pod, phase)},
 		{"memory", watchMemory(pod, campaigns)},
+		{"container", watchContainer(here, log)},
 		{"flow", flow.open(server, shelving, pod, keeper, phase)}, // it explains failing mail by the problems above
 		{"notices", openNotices(mailer, p.status, pod, keeper, resolver, stores.keys, &p.notices, phase)},
 		{"summaries", openSummaries(mailer, p.status, pod, keeper, phase)},

@@ -101,6 +101,6 @@ func openSessions(server mailServer, here *site.Site, log *slog.Logger) service 
 			metrics.WriteGaugeUint64(w, "sluice_sessions_active", uint64(server.Sessions()))
 			metrics.WriteGaugeUint64(w, "sluice_sessions_max", uint64(here.Config().Limits.Sessions))
 		},
-		memory: func(c site.Config) int64 { return int64(c.Limits.Memory) + int64(c.Limits.Sessions)*sessionMemory },
+		memory: func(c site.Config) int64 { return c.MessageMemory() + int64(c.Limits.Sessions)*sessionMemory },
 	}
 }

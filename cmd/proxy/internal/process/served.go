@@ -15,7 +15,7 @@ func FindOtherAddress(open []*Socket, name, written string) string {
 		if s.Name != name {
 			continue
 		}
-		if s.Address != "" || matchesAddress(s.Addr().(*net.TCPAddr).AddrPort(), written) {
+		if s.Address != "" || MatchesAddress(s.Addr().(*net.TCPAddr).AddrPort(), written) {
 			return ""
 		}
 		others = append(others, s.Addr().String())
@@ -23,9 +23,9 @@ func FindOtherAddress(open []*Socket, name, written string) string {
 	return strings.Join(others, " and ")
 }
 
-// matchesAddress reports whether a socket's address is what a written one asks for. All forms of "every address" are
+// MatchesAddress reports whether a socket's address is what a written one asks for. All forms of "every address" are
 // equal, and port 0 is any port.
-func matchesAddress(served netip.AddrPort, written string) bool {
+func MatchesAddress(served netip.AddrPort, written string) bool {
 	host, port, _ := net.SplitHostPort(written) // the configuration has checked it
 	if number, _ := strconv.Atoi(port); number != 0 && number != int(served.Port()) {
 		return false

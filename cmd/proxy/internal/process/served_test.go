@@ -23,7 +23,7 @@ func TestMatchesAddress(t *testing.T) {
 		{"192.0.2.1:25", ":25", false},
 		{"192.0.2.1:25", "192.0.2.2:25", false},
 	} {
-		if got := matchesAddress(netip.MustParseAddrPort(c.served), c.written); got != c.want {
+		if got := MatchesAddress(netip.MustParseAddrPort(c.served), c.written); got != c.want {
 			t.Errorf("%s for %s: %v", c.served, c.written, got)
 		}
 	}
