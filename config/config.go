@@ -459,7 +459,7 @@ type DNSList struct {
 
 type Limits struct {
 	MaxMessage         Size           `key:"max_message" default:"50MiB" min:"64KiB" doc:"Largest message."`
-	Memory             Size           `key:"memory" default:"1GiB" min:"1MiB" doc:"Memory for held-back content of all messages. Unpacking may take half as much on top of it, antivirus engines a quarter."`
+	Memory             Size           `key:"memory" default:"1GiB" min:"1MiB" doc:"Memory for held-back content of all messages. Unpacking may take half as much on top of it, antivirus engines a quarter. Unset: less in a container or unit with under 2432MiB."`
 	Sessions           int            `key:"sessions" default:"20000" min:"1" doc:"Simultaneous sessions of all senders. Each needs two file descriptors."`
 	SessionsPerAddress int            `key:"sessions_per_address" default:"50" min:"1" doc:"Simultaneous sessions of one address; an IPv6 /64 counts as one."`
 	Exempt             []netip.Prefix `key:"exempt" default:"127.0.0.0/8, ::1/128" doc:"Networks without limits per address."`

@@ -12,9 +12,9 @@ import (
 
 // Review returns what lists the settings that are not in force under a policy: l.Policy, or one with people's changes.
 func (l *File) Review(inForce *policy.Snapshot) *ineffective.Review {
-	return &ineffective.Review{
-		Policy: inForce, File: reviewedFile{l}, Relays: l.Relays(), MayLackDomains: len(l.Stores) > 0,
-	}
+	r := ineffective.NewReview(inForce, reviewedFile{l})
+	r.Relays, r.MayLackDomains = l.Relays(), len(l.Stores) > 0
+	return r
 }
 
 // noteIneffective lists a setting that no change of people can put in force.
@@ -25,12 +25,13 @@ func (d *decoder) noteIneffective(path, format string, args ...any) {
 // warnIneffective is noteIneffective with a warning.
 func (l *File) warnIneffective(path, format string, args ...any) {
 	l.noteIneffective(path, format, args...)
+	l.ineffective[len(l.ineffective)-1].IsWarning = true
 	l.Warnf(path, format, args...)
 }
 
 // checkLevels reports those settings of levels that are not in force and get a warning. It needs the policy.
 func (l *File) checkLevels() {
-	for _, s := range l.Review(l.Policy).List() {
+	for _, s := range l.Review(l.Policy).ListLevels() {
 		if s.IsWarning {
 			l.Warnf(s.Path, "%s", s.Reason)
 		}

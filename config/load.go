@@ -129,6 +129,9 @@ func (l *File) isSet(path string) bool {
 // HasLearnedKeep reports whether any source has set learned.keep, also to false.
 func (l *File) HasLearnedKeep() bool { return l.isSet("learned.keep") }
 
+// HasMemoryLimit reports whether any source has set limits.memory, also to its default.
+func (l *File) HasMemoryLimit() bool { return l.isSet("limits.memory") }
+
 // at returns where a setting was written, or else the nearest section around it.
 func (d *decoder) at(path string) Position {
 	for p := path; p != ""; {

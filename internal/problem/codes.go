@@ -73,6 +73,7 @@ const (
 	NoticeFailed       Code = "notice_failed"
 	ShadowMode         Code = "shadow_mode"
 	MailUnrouted       Code = "mail_unrouted"
+	SettingIneffective Code = "setting_ineffective"
 	ConfigAdvice       Code = "config_advice"
 	DKIMPending        Code = "dkim_pending"
 	StoreResealing     Code = "store_resealing"
@@ -146,6 +147,7 @@ var kinds = map[Code]struct {
 	NoticeFailed:       {Advice, 0, ""},
 	ShadowMode:         {Advice, 0, ""},
 	MailUnrouted:       {Advice, 0, ""}, // strangers can bring it about
+	SettingIneffective: {Advice, 0, ""},
 	ConfigAdvice:       {Advice, 0, ""},
 	DKIMPending:        {Advice, 0, ""},
 	StoreResealing:     {Advice, 0, ""},

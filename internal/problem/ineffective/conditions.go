@@ -6,6 +6,7 @@ import (
 	"regexp/syntax"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/parser"
@@ -28,9 +29,6 @@ func (r *Review) readCondition(when string) condition {
 	if tree, err := parser.Parse(when); err == nil { // policy has compiled it
 		ast.Walk(&tree.Node, &c)
 	}
-	if r.conditions == nil {
-		r.conditions = map[string]condition{}
-	}
 	r.conditions[when] = c
 	return c
 }
@@ -44,9 +42,12 @@ func (c *condition) Visit(node *ast.Node) {
 			c.compare("==", n.Right, n.Left)
 		}
 	case *ast.BuiltinNode:
+		if len(n.Arguments) != 2 {
+			return
+		}
 		if n.Name == "hasPrefix" || n.Name == "hasSuffix" {
 			c.compare("contains", n.Arguments[0], n.Arguments[1])
-		} else if len(n.Arguments) == 2 { // any(recipients, # == "…") compares the list's items
+		} else if _, ok := n.Arguments[1].(*ast.PredicateNode); ok { // any(recipients, # == "…") compares the list's items
 			ast.Walk(&n.Arguments[1], itemsOf{n.Arguments[0], c})
 		}
 	case *ast.CallNode:
@@ -107,8 +108,8 @@ type fact struct {
 }
 
 var (
-	anAddress = fact{isAddress, `write one whole address, with its domain in ASCII; for a domain, use from_domain or endsWith "@DOMAIN"`}
-	aDomain   = fact{isDomain, `write one whole domain in ASCII; for those below it, use endsWith ".DOMAIN"`}
+	anAddress = fact{isAddress, `write one whole address, or "" for the null sender; for a domain, use from_domain or endsWith "@DOMAIN"`}
+	aDomain   = fact{isDomain, `write one whole domain, or "" for none; for those below it, use endsWith ".DOMAIN"`}
 	facts     = map[string]fact{
 		"from": anAddress, "recipients": anAddress, "from_domain": aDomain, "ptr": aDomain,
 		"helo":   {func(text string) bool { return !strings.Contains(text, "*") }, "for a pattern, use matches or endsWith"},
@@ -123,7 +124,7 @@ func isAddress(text string) bool {
 
 func isDomain(text string) bool {
 	m, err := policy.ParseMailbox("any@" + text)
-	return err == nil && m.Domain == text
+	return err == nil && m.Domain == text && text != "unknown" // Postfix's word for none
 }
 
 func isIPAddress(text string) bool {
@@ -138,30 +139,50 @@ func (c *condition) compare(operator string, value, with ast.Node) {
 		f, isFact := facts[name]
 		call, isCall := value.(*ast.BuiltinNode)
 		isLower := isFact || isCall && call.Name == "lower"
-		switch operator {
-		case "matches":
-			if strings.Contains(text, "\b") {
-				c.fault("a pattern has a backspace, which is what \\b means between quotes; " +
-					"for the edge of a word, write the pattern between backticks: matches `\\bword\\b`")
-			} else if pattern, err := syntax.Parse(text, syntax.Perl); err == nil && isLower && needsCapital(pattern) {
-				c.fault("%s is always in lower case; write the pattern so, or begin it with (?i)", name)
-			}
-		case "==", "!=", "in", "contains", "startsWith", "endsWith":
-			isWhole := operator == "==" || operator == "!=" || operator == "in"
-			switch {
-			case isLower && text != strings.ToLower(text):
-				c.fault("%s is always in lower case; write %q", name, strings.ToLower(text))
-			case isFact && isWhole && text != "" && !f.admits(text):
-				c.fault("%s is never %q; %s", name, text, f.form)
-			case isFact && strings.Contains(text, "*") || f.form == aDomain.form && strings.Contains(text, "@"):
-				c.fault("%s never has %q in it; leave out the star or the @", name, text)
-			}
+		isWhole := operator == "==" || operator == "!=" || operator == "in"
+		isPart := operator == "contains" || operator == "startsWith" || operator == "endsWith"
+		hasDomain := f.form == aDomain.form || f.form == anAddress.form && strings.ContainsAny(text, "@.")
+		switch lower := strings.ToLower(text); {
+		case operator == "matches":
+			c.checkPattern(name, text, isLower)
+		case !isWhole && !isPart:
+		case hasDomain && strings.ContainsFunc(policy.DomainOf(text), func(r rune) bool { return r > unicode.MaxASCII }):
+			c.fault("%s has its domain in ASCII; write that with xn--", name)
+		case isFact && isWhole && text != "" && !f.admits(lower):
+			c.fault("%s is never %q; %s", name, text, f.form)
+		case hasDomain && strings.Contains(text, "*"), f.form == aDomain.form && strings.Contains(text, "@"):
+			c.fault("%s does not have %q in it; leave out the star or the @", name, text)
+		case isLower && text != lower:
+			c.fault("%s is always in lower case; write %q", name, lower)
 		}
 	}
 }
 
-// needsCapital reports whether some part of a pattern matches only text with a capital letter.
-func needsCapital(re *syntax.Regexp) bool {
-	text := string(re.Rune)
-	return re.Op == syntax.OpLiteral && re.Flags&syntax.FoldCase == 0 && text != strings.ToLower(text) || slices.ContainsFunc(re.Sub, needsCapital)
+// checkPattern checks a pattern with which the value of name is matched.
+func (c *condition) checkPattern(name, text string, isLower bool) {
+	switch pattern, err := syntax.Parse(text, syntax.Perl); {
+	case err != nil: // policy has compiled it
+	case strings.Contains(text, "\b"):
+		c.fault("a pattern has a backspace, which is what \\b means between quotes; " +
+			"for the edge of a word, write the pattern between backticks: matches `\\bword\\b`")
+	case strings.HasPrefix(text, "/") && strings.HasSuffix(text, "/i"):
+		c.fault("slashes around a pattern stand for themselves; leave them out, and begin with (?i)")
+	case isLower && needsLetter(pattern, unicode.IsUpper):
+		c.fault("%s is always in lower case; write the pattern so, or begin it with (?i)", name)
+	case facts[name].form == aDomain.form && needsLetter(pattern, func(r rune) bool { return r == '@' }):
+		c.fault("%s has no @ in it; leave that out", name)
+	}
+}
+
+// needsLetter reports whether a pattern matches only text with such a character.
+func needsLetter(re *syntax.Regexp, is func(rune) bool) bool {
+	switch re.Op {
+	case syntax.OpLiteral:
+		return re.Flags&syntax.FoldCase == 0 && slices.ContainsFunc(re.Rune, is)
+	case syntax.OpConcat, syntax.OpCapture, syntax.OpPlus:
+		return slices.ContainsFunc(re.Sub, func(part *syntax.Regexp) bool { return needsLetter(part, is) })
+	case syntax.OpAlternate:
+		return !slices.ContainsFunc(re.Sub, func(choice *syntax.Regexp) bool { return !needsLetter(choice, is) })
+	}
+	return false
 }

@@ -1,6 +1,7 @@
 package ineffective
 
 import (
+	"path"
 	"strings"
 
 	"sluice/internal/parse/banlist"
@@ -18,9 +19,15 @@ func HasStar(address string) bool {
 // checkWord lists an entry of outgoing.leak.words that is not read as it was meant. The words are confidential, so
 // none is quoted.
 func (l *level) checkWord(key, word string) {
-	if strings.HasPrefix(word, "file:") {
-		l.add(key, "this list reads no file, so mail with the file's words leaves; write the words here").IsWarning = true
-	} else if _, doubt, _ := banlist.ReadWord(word); doubt == banlist.Pattern {
+	const readsNoFile = "this list reads no file, so mail with the file's words leaves; write each word as an entry here"
+	switch _, doubt, _ := banlist.ReadWord(word); {
+	case strings.HasPrefix(word, "file:") && !strings.HasPrefix(word, "file: "):
+		l.add(key, readsNoFile).IsWarning = true
+	case strings.Contains(strings.TrimSpace(word), "\n"):
+		l.add(key, "all lines together count as one phrase; write each as an entry here")
+	case path.IsAbs(strings.TrimPrefix(word, "file: ")) && path.Ext(word) != "":
+		l.add(key, readsNoFile)
+	case doubt == banlist.Pattern && !strings.HasPrefix(word, "**"): // documents are marked **SECRET**
 		l.add(key, "this list has no patterns; write each word or phrase in full")
 	}
 }

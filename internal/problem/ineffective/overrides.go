@@ -10,6 +10,8 @@ import (
 	"sluice/policy"
 )
 
+const isOverridden = "the file's value is overridden in the console or by the API; reset it there, or write the same in the file"
+
 // checkOverrides lists the file's values for which people have saved others.
 func (l *level) checkOverrides() {
 	if l.written == nil || l.Saved == nil {
@@ -29,7 +31,7 @@ func (l *level) checkOverrides() {
 		// Setup writes these two, and "Switch protection on" is the intended way to end them.
 		isProtection := l.owner == policy.Everybody && (key == "shadow" || key == "outgoing.shadow")
 		if l.isWritten(key) && !isProtection {
-			l.add(key, "the file's value is overridden in the console or by the API; reset it there, or write the same in the file")
+			l.add(key, isOverridden)
 			l.overridden = append(l.overridden, key)
 		}
 	}

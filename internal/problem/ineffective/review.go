@@ -62,13 +62,26 @@ type Review struct {
 	// MayLackDomains is set if people can have added domains that Policy does not have.
 	MayLackDomains bool
 
-	conditions map[string]condition         // by text
-	switchedOn map[*feature]map[string]bool // see isOnBelow
+	conditions map[string]condition               // by text
+	switchedOn map[string]map[string]bool         // by feature; see isOnBelow
+	classes    map[classSettings]*policy.Snapshot // see findDefaultAction
 }
 
-// List returns all entries, by owner and key.
+// NewReview returns a Review of the policy in force, and of the file from which it was made.
+func NewReview(inForce *policy.Snapshot, file File) *Review {
+	return &Review{
+		Policy: inForce, File: file,
+		conditions: map[string]condition{}, switchedOn: map[string]map[string]bool{}, classes: map[classSettings]*policy.Snapshot{},
+	}
+}
+
+// List returns all entries, the gravest first.
 func (r *Review) List() []Setting {
-	all := r.File.ListOthers(r.Policy)
+	return sorted(append(r.File.ListOthers(r.Policy), r.ListLevels()...))
+}
+
+// ListLevels returns the entries of all levels.
+func (r *Review) ListLevels() (all []Setting) {
 	for owner := range r.Policy.Owners() {
 		all = append(all, r.checkLevel(owner)...)
 	}
@@ -86,9 +99,20 @@ func (r *Review) ListOf(owner string) []Setting {
 	return sorted(all)
 }
 
+// rank puts warnings first, and last what people have overridden, mostly on purpose.
+func (s Setting) rank() int {
+	switch {
+	case s.IsWarning:
+		return 0
+	case s.Reason == isOverridden:
+		return 2
+	}
+	return 1
+}
+
 func sorted(all []Setting) []Setting {
 	slices.SortStableFunc(all, func(a, b Setting) int {
-		return cmp.Or(strings.Compare(a.Owner, b.Owner), strings.Compare(a.Key, b.Key))
+		return cmp.Or(a.rank()-b.rank(), strings.Compare(a.Owner, b.Owner), strings.Compare(a.Key, b.Key))
 	})
 	return slices.Compact(all)
 }
@@ -127,6 +151,7 @@ func (r *Review) checkLevel(owner string) []Setting {
 	l.checkReach()
 	l.checkMembers()
 	l.checkGreylist()
+	l.checkLists()
 	l.checkDirection(direction{own: own, above: l.above})
 	l.checkOutgoing()
 	return l.found

@@ -30,13 +30,20 @@ const outgoingPrefix = "outgoing."
 // unset is a level without settings.
 var unset = &policy.Level{}
 
-// outgoingOf returns those settings for outgoing mail that incoming mail has too.
-func outgoingOf(l *policy.Level) *policy.Level {
-	if l == nil || l.Outgoing == nil {
+// of returns a level's settings for this direction, as far as both directions have them. l may be nil.
+func (d direction) of(l *policy.Level) *policy.Level {
+	if l == nil || d.prefix == "" {
+		return cmp.Or(l, unset)
+	}
+	if l.Outgoing == nil {
 		return unset
 	}
 	o := l.Outgoing
 	return &policy.Level{Rules: o.Rules, UserRules: o.UserRules, Shadow: o.Shadow, Soft: o.Soft}
+}
+
+func (d direction) isOff(rule string) bool {
+	return isTrue(inherit(d.own, d.above, func(at *policy.Level) *bool { return at.Rules[rule].Off }))
 }
 
 func (l *level) checkOutgoing() {
@@ -50,9 +57,10 @@ func (l *level) checkOutgoing() {
 	} else if !l.has("outgoing") {
 		return
 	}
-	d := direction{prefix: outgoingPrefix, own: outgoingOf(l.own)}
+	d := direction{prefix: outgoingPrefix}
+	d.own = d.of(l.own)
 	for _, above := range l.above {
-		d.above = append(d.above, outgoingOf(above))
+		d.above = append(d.above, d.of(above))
 	}
 	l.checkDirection(d)
 }
@@ -81,7 +89,7 @@ func (l *level) checkDirection(d direction) {
 }
 
 // ModeStaysOn is the reason for shadow: false or soft: false below a level that turns the mode on.
-const ModeStaysOn = "the mode is on if any level or the route turns it on; remove it there, and write it only where it is to stay on"
+const ModeStaysOn = "a level above, or the route, turns the mode on for all below it; remove it there, and write it only where it is to stay on"
 
 // checkMode lists an attempt to turn shadow mode or soft mode off.
 func (l *level) checkMode(d direction, key string, byRoute bool, isOn func(*policy.Level) bool) {
@@ -110,7 +118,7 @@ func (l *level) explainAbsence(d direction, name string, isOff bool) string {
 	case d.prefix == "" && m.SkipsIncoming:
 		return name + " sees only outgoing mail; move this below the key outgoing"
 	case d.prefix != "" && m.SkipsOutgoing:
-		return name + " sees only incoming mail; move this out of the key outgoing"
+		return name + " sees only incoming mail; remove it here, or move it out of the key outgoing if you mean that mail"
 	case isOff:
 	case m.Lacks != "":
 		return name + " finds nothing without " + m.Lacks
@@ -132,15 +140,17 @@ func (l *level) checkRule(d direction, name string, set policy.RuleSetting) {
 	switch reason := l.explainAbsence(d, name, isTrue(set.Off)); {
 	case reason != "":
 		l.add(key, "%s", reason)
-	case isUserRule(name):
-		if custom == nil && l.widen() == l.owner {
+	case isUserRule(name) && custom == nil:
+		if l.widen() == l.owner {
 			l.add(key, "neither this level nor one above has the custom rule; write this beside the rule, or below it")
 		}
 	case isTrue(set.Off):
-	case isTrue(inherit(d.own, d.above, func(at *policy.Level) *bool { return at.Rules[name].Off })):
+	case custom != nil:
+		l.checkAction(d, key, name, &catalog.Rule{Force: *cmp.Or(custom.Action, new(policy.Deliver)), Score: *cmp.Or(custom.Score, new(0.0))})
+	case d.isOff(name):
 		l.add(key, "a level above turns the rule off; add off: false")
-	default:
-		l.checkAction(d, key, name, set)
+	case catalog.Find(name).Name != "": // other people's modules decide for themselves
+		l.checkAction(d, key, name, catalog.Find(name))
 	}
 }
 
@@ -151,16 +161,15 @@ func isRouteIdle(route string, a *policy.Action) bool {
 }
 
 // checkAction lists settings that take a rule's action for its score, or its score for an action.
-func (l *level) checkAction(d direction, key, name string, set policy.RuleSetting) {
-	row := catalog.Find(name)
-	if row.Name == "" {
-		return // another's module decides for itself
-	}
-	byDefault := findDefaultAction(d, row)
+func (l *level) checkAction(d direction, key, name string, row *catalog.Rule) {
+	set, byDefault := d.own.Rules[name], l.findDefaultAction(d, row)
 	before := *cmp.Or(inherit(unset, d.above, func(at *policy.Level) *policy.Action { return at.Rules[name].Action }), &byDefault)
 	action := *cmp.Or(set.Action, &before)
 	switch {
 	case set.Score != nil && set.Action == nil && (action.Over(policy.Defer) || action != policy.Deliver && *set.Score <= 0):
+		if set.Off == nil && l.isChangedBelow(d, name) {
+			return // the score may count there
+		}
 		l.add(key+".score", "the rule's action is %s, whatever its score; add action: deliver to count only the score, or write off: true", action)
 	case set.Score == nil && set.Action != nil && action == policy.Deliver && before == policy.Deliver && row.Score > 0 &&
 		row.Class == policy.Plain && !tally.TagsByPoints(name):
@@ -170,17 +179,28 @@ func (l *level) checkAction(d direction, key, name string, set policy.RuleSettin
 	}
 }
 
-// findDefaultAction returns the action of a rule for which no level sets one.
-func findDefaultAction(d direction, row *catalog.Rule) policy.Action {
-	if row.Class == policy.Plain || row.Class == policy.Sender {
+// classSettings decide about whole classes of rules.
+type classSettings struct {
+	ambiguity   policy.AmbiguityPolicy
+	overLimit   policy.OverLimitPolicy
+	unscannable policy.FailurePolicy
+}
+
+// findDefaultAction asks policy for the action of a rule for which no level sets one.
+func (r *Review) findDefaultAction(d direction, row *catalog.Rule) policy.Action {
+	if row.Class == policy.Plain {
 		return row.Force
 	}
-	classes, _ := policy.New(policy.Settings{Level: policy.Level{ // these words have passed it before
-		Ambiguity:   inherit(d.own, d.above, func(at *policy.Level) policy.AmbiguityPolicy { return at.Ambiguity }),
-		OverLimit:   inherit(d.own, d.above, func(at *policy.Level) policy.OverLimitPolicy { return at.OverLimit }),
-		Unscannable: inherit(d.own, d.above, func(at *policy.Level) policy.FailurePolicy { return at.Unscannable }),
-	}})
-	return classes.Effect(&policy.Case{}, &policy.Finding{Force: row.Force, Class: row.Class}).Action
+	c := classSettings{
+		inherit(d.own, d.above, func(at *policy.Level) policy.AmbiguityPolicy { return at.Ambiguity }),
+		inherit(d.own, d.above, func(at *policy.Level) policy.OverLimitPolicy { return at.OverLimit }),
+		inherit(d.own, d.above, func(at *policy.Level) policy.FailurePolicy { return at.Unscannable }),
+	}
+	if r.classes[c] == nil {
+		level := policy.Level{Ambiguity: c.ambiguity, OverLimit: c.overLimit, Unscannable: c.unscannable}
+		r.classes[c], _ = policy.New(policy.Settings{Level: level}) // these words have passed it before
+	}
+	return r.classes[c].Effect(&policy.Case{}, &policy.Finding{Force: row.Force, Class: row.Class}).Action
 }
 
 func (l *level) checkUserRule(d direction, u *policy.UserRule) {
@@ -204,11 +224,7 @@ func (l *level) checkUserRule(d direction, u *policy.UserRule) {
 
 // keyOf returns the key of a custom rule: by its index if it is the file's, and else by its name.
 func (l *level) keyOf(d direction, u *policy.UserRule) string {
-	written := cmp.Or(l.written, unset)
-	if d.prefix == outgoingPrefix {
-		written = outgoingOf(written)
-	}
-	if i := slices.Index(written.UserRules, *u); i >= 0 {
+	if i := slices.Index(d.of(l.written).UserRules, *u); i >= 0 {
 		return fmt.Sprintf("%suser_rules[%d]", d.prefix, i)
 	}
 	return d.prefix + "user_rules[" + u.Name + "]"

@@ -128,7 +128,7 @@ type OwnPolicy interface {
 	Adviser() remedy.Adviser
 	// DoubtLink returns why banning a host may refuse much good mail of a tenant, or "".
 	DoubtLink(tenant, host string) string
-	// ListIneffective returns a sentence for each setting of an owner's own level that is not in force.
+	// ListIneffective says, after a change, which settings of an owner's own level are not in force.
 	ListIneffective(owner string, withFile bool) []string
 }
 

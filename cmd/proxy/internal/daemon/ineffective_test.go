@@ -15,7 +15,7 @@ import (
 func (s *modelSite) listAdvised() (lines string) {
 	for _, p := range s.status.report(s.t.Context()).Problems {
 		if rest, ok := strings.CutPrefix(p.What, "Not in force: "); ok && p.Severity == problem.Advice {
-			lines += rest + "\n"
+			lines += rest + ":" + p.Remedy[strings.Index(p.Remedy, " "):] + "\n" // without the position
 		}
 	}
 	return lines
@@ -75,7 +75,10 @@ func TestOverriddenValuesAreListedUntilTheyAgree(t *testing.T) {
 			t.Errorf("before the change of %s: %s", c.key, report)
 		}
 		warned := ops.saveAndWarn(fmt.Sprintf("PATCH /settings/%s {%q: %s}", c.owner, c.key, c.saved))
-		for where, said := range map[string]string{"the change": warned, "the status": s.listAdvised(), "the reload": s.reloadWith("", "")} {
+		if !strings.Contains(warned, "."+c.want+". Status says why") {
+			t.Errorf("the change of %s says %q", c.key, warned)
+		}
+		for where, said := range map[string]string{"the status": s.listAdvised(), "the reload": s.reloadWith("", "")} {
 			if !strings.Contains(said, want) || strings.Count(said, "overridden") != 1 {
 				t.Errorf("%s says %q, want %q", where, said, want)
 			}
@@ -106,7 +109,7 @@ func TestEachPersonReadsOfTheirOwnSettings(t *testing.T) {
 		`PATCH /settings/tenant:firm {"rules": {"attachment.banned": {"score": 0}}}`:                            "rules[attachment.banned].score of tenant:firm",
 		`PATCH /settings/firm.test {"shadow": false}`:                                                           "shadow of firm.test",
 		`PUT /tenants/shop {"domains": ["shop.test"], "groups": [{"name": "all", "members": ["*@shop.test"]}]}`: "members of group:shop/all",
-		`PATCH /settings/tenant:school {"subject_mark": "spam"}`:                                                "rules[pdf.launch].score of tenant:school",
+		`PATCH /settings/tenant:school {"subject_mark": "spam"}`:                                                "rules[pdf.launch].score",
 	} {
 		if got := ops.saveAndWarn(request); !strings.Contains(got, want) || strings.Contains(got, "\n") || !strings.Contains(s.listAdvised(), want) {
 			t.Errorf("%s: %q, want %q also in:\n%s", request, got, want, s.listAdvised())
@@ -150,8 +153,9 @@ func BenchmarkReload(b *testing.B) {
 					b.Fatal(err)
 				}
 				reloaded := usedCPU()
-				p.site.Config().File.Review(p.site.FilePolicy()).List() // as for the file's warnings
-				listIneffective(p.site, p.site.State(), p.sockets)
+				p.site.Config().File.Review(p.site.FilePolicy()).ListLevels() // as for the file's warnings
+				p.site.ListIneffective("none.test", false)                    // outdates the list
+				listIneffective(p.site, p.sockets, true)
 				reloading, listing = reloading+reloaded-began, listing+usedCPU()-reloaded
 			}
 			b.ReportMetric(reloading.Seconds()*1000/float64(b.N), "reload-ms")

@@ -79,9 +79,8 @@ type Proxy struct {
 	senders   senders
 	status    *statusPage
 
-	reloading   sync.Mutex // held while the file or the certificates are read again
-	ineffective ineffectiveAdvice
-	reloadOK    atomic.Bool
+	reloading sync.Mutex // held while the file or the certificates are read again
+	reloadOK  atomic.Bool
 }
 
 // New makes a Proxy that can serve a valid configuration. The log comes first, as other parts need it.

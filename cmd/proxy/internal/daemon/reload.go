@@ -45,7 +45,7 @@ func (p *Proxy) reload() (report string, err error) {
 		}
 	}
 	warnings = append(warnings, next.BuildWarnings...)
-	notes := next.Locate(listIneffective(p.site, state, p.sockets), warnings, assemble.MostNotes)
+	notes := next.Locate(listIneffective(p.site, p.sockets, true), warnings, assemble.MostNotes)
 	logNotes(p.log, notes) // after SIGHUP nobody gets the report
 	for _, note := range notes {
 		report += assemble.FormatNote(note) + "\n"

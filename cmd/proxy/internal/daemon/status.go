@@ -62,7 +62,7 @@ func (p *Proxy) report(ctx context.Context, r *report) {
 		r.say(problem.ConfigInvalid, "", "Run \"sluice check-config\" on the file; the previous configuration stays in use until it is fixed.", "The configuration file has an error")
 	}
 	reportGaps(p.site.Config().Loaded, p.site.Policy(), r)
-	p.ineffective.report(p.site, p.sockets, r)
+	reportIneffective(p.site, p.sockets, r)
 	for _, s := range p.services {
 		if s.problems != nil {
 			r.Problems = append(r.Problems, s.problems()...)

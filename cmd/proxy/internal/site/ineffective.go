@@ -1,12 +1,16 @@
 package site
 
 import (
+	"cmp"
 	"encoding/json"
 	"reflect"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
+	"weak"
 
+	"sluice/config"
 	"sluice/console"
 	"sluice/internal/problem/ineffective"
 	"sluice/internal/tenant/factor"
@@ -15,11 +19,35 @@ import (
 	"sluice/tracking"
 )
 
-// Review returns what lists the settings that are not in force in a State, those of people too.
-func (s *Site) Review(state *State) *ineffective.Review {
+func (s *Site) review(state *State) *ineffective.Review {
 	r := state.Config.Review(state.Setup.Policy)
 	r.Saved, r.MayLackDomains = savedKeys{s}, s.Incomplete()
 	return r
+}
+
+// An ineffectiveList is kept because making it takes time for each tenant.
+type ineffectiveList struct {
+	state weak.Pointer[State]
+	made  time.Time
+	all   []ineffective.Setting
+}
+
+// ineffectiveKeep is how long such a list can lack a change that makes no new State, as that of a language: 1 minute.
+const ineffectiveKeep = time.Minute
+
+// ListAllIneffective returns the settings that are not in force. The caller must not change them. Unless a person
+// has asked, the list is made anew only after a change, and at most once a minute.
+func (s *Site) ListAllIneffective(isAsked bool) []ineffective.Setting {
+	state, last := s.State(), s.ineffective.Load()
+	if last != nil {
+		isSame, isRecent := last.state.Value() == state, time.Since(last.made) < ineffectiveKeep
+		if isSame && isRecent || !isAsked && (isSame || isRecent) {
+			return last.all
+		}
+	}
+	last = &ineffectiveList{weak.Make(state), time.Now(), s.review(state).List()}
+	s.ineffective.Store(last)
+	return last.all
 }
 
 // mostTold is how many settings that are not in force the answer to a change names: 20.
@@ -27,10 +55,24 @@ const mostTold = 20
 
 // ListIneffective implements backend.OwnPolicy.
 func (s *Site) ListIneffective(owner string, withFile bool) (all []string) {
+	if last := s.ineffective.Load(); last != nil { // something was saved just now
+		s.ineffective.Store(&ineffectiveList{made: last.made, all: last.all})
+	}
 	state := s.State()
-	list := slices.DeleteFunc(s.Review(state).ListOf(owner), func(one ineffective.Setting) bool { return one.Path != "" && !withFile })
-	for _, note := range state.Config.Locate(list, nil, mostTold) {
+	var saved []ineffective.Setting
+	var written []string
+	for _, one := range s.review(state).ListOf(owner) {
+		if one.Path == "" {
+			saved = append(saved, one)
+		} else if withFile && len(written) < mostTold {
+			written = append(written, one.Path)
+		}
+	}
+	for _, note := range state.Config.Locate(saved, nil, mostTold) {
 		all = append(all, tracking.Sentence(note.Text))
+	}
+	if len(written) > 0 {
+		all = append(all, "In the configuration file, these values are overridden or have no effect: "+strings.Join(written, ", ")+". Status says why.")
 	}
 	return all
 }
@@ -61,12 +103,14 @@ var overriders = []struct {
 	key     string
 	differs func(s savedKeys, owner, tenant string) bool
 }{
-	{"allow", func(s savedKeys, owner, _ string) bool { return s.hasEntry(owner, settings.Block, s.File(owner).Allow) }},
-	{"block", func(s savedKeys, owner, _ string) bool { return s.hasEntry(owner, settings.Allow, s.File(owner).Block) }},
+	{"allow", func(s savedKeys, owner, _ string) bool { return s.contradicts(owner, settings.Block) }},
+	{"block", func(s savedKeys, owner, _ string) bool { return s.contradicts(owner, settings.Allow) }},
 	{"aliases", savedKeys.hasOtherAlias},
 	{"language", func(s savedKeys, owner, _ string) bool {
-		written, _ := s.fileLook(owner)
-		return s.hasOther(owner, settings.Language, written)
+		return slices.ContainsFunc(s.book.Of(owner, settings.Language), func(r settings.Record) bool {
+			written, _ := s.fileLook(owner)
+			return r.Value != written
+		})
 	}},
 	{"brand", func(s savedKeys, owner, _ string) bool {
 		_, written := s.fileLook(owner)
@@ -111,21 +155,28 @@ func (s savedKeys) hasOther(owner, kind, written string) bool {
 	return slices.ContainsFunc(s.book.Of(owner, kind), func(r settings.Record) bool { return r.Value != written })
 }
 
-// hasEntry reports whether people have put one of the entries on an owner's list.
-func (s savedKeys) hasEntry(owner, list string, entries []string) bool {
+// contradicts reports whether people have put an entry on an owner's list that the file has on the opposite one.
+func (s savedKeys) contradicts(owner, list string) bool {
 	saved := map[string]bool{}
 	for _, r := range s.book.Of(owner, list) {
 		saved[r.Name] = true
 	}
-	return len(saved) > 0 && slices.ContainsFunc(entries, func(text string) bool {
+	if len(saved) == 0 {
+		return false
+	}
+	entries := s.File(owner).Allow
+	if list == settings.Allow {
+		entries = s.File(owner).Block
+	}
+	return slices.ContainsFunc(entries, func(text string) bool {
 		entry, _ := policy.NormalEntry(text) // none for the name of a file
 		return saved[entry]
 	})
 }
 
 // hasOtherAlias reports whether one of a tenant's aliases in the file leads elsewhere now.
-func (s savedKeys) hasOtherAlias(owner, _ string) bool {
-	for alias := range s.File(owner).Aliases {
+func (s savedKeys) hasOtherAlias(_, tenant string) bool {
+	for alias := range cmp.Or(s.tenantIndex().written(tenant), &config.Tenant{}).Aliases {
 		m, _ := policy.ParseMailbox(alias) // checked with the file
 		written, _ := s.FilePolicy().NextHop(m)
 		if now, _ := s.Policy().NextHop(m); now != written {

@@ -63,6 +63,8 @@ type Site struct {
 	misfits  misfits
 	factors  factor.Verifier
 	mx       *mxwatch.Watch
+
+	ineffective atomic.Pointer[ineffectiveList]
 }
 
 // Parts are what a Site needs of the running proxy.
