@@ -139,7 +139,12 @@ func (b *board) sift(applying bool, f func(note)) {
 				if n.to == 0 || k == 0 || ch.said.notes[k-1].Rule != n.Rule { // else it is the same fact, for a further recipient
 					line = sieve.Sift(n.Score, n.terms, ch.excuses)
 				}
-				n.Score, n.Leeway, n.Withheld = line.Counted.Points(), line.Leeway.Points(), line.Withheld.Points()
+				n.Score, n.Withheld = line.Counted.Points(), line.Withheld.Points()
+				if n.Leeway > 0 { // its module has said that it must not reject
+					n.Leeway = min(n.Leeway, n.Score)
+				} else {
+					n.Leeway = line.Leeway.Points()
+				}
 				n.Note, applies = line.Note(), line.Applies()
 			}
 			if applies == applying {

@@ -30,7 +30,7 @@ func (m *mailbox) wellFormed() bool {
 	if m.Domain[0] == '[' {
 		return m.Domain[len(m.Domain)-1] == ']'
 	}
-	return bytes.IndexByte(m.Domain, '.') > 0 && !bytes.ContainsAny(m.Domain, " \t()<>[]:;,\"_") && !bytes.Contains(m.Domain, []byte(".."))
+	return bytes.IndexByte(m.Domain, '.') > 0 && !bytes.ContainsAny(m.Domain, " \t()<>[]:;,\"_{}!#$%&'*+/=?^`|~\\") && !bytes.Contains(m.Domain, []byte(".."))
 }
 
 // sameAddress reports whether a and b have the same address.

@@ -124,6 +124,7 @@ func (s *scanner) judgeHeader() {
 	s.traits.Unrelated = m.hasUnrelatedName()
 	s.traits.Personal = s.traits.Unrelated && m.isPersonal()
 	s.traits.Brand, s.traits.ClaimsOwn = cmp.Or(m.brandInName, m.brandInSubject), m.namesRecipientsDomain()
+	s.traits.Name, s.traits.NameKind = m.classifyName()
 	s.excuse()
 	s.judgeRules(headerRules)
 	s.judgeRules(traitRules)

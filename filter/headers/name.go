@@ -2,11 +2,13 @@ package headers
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"sluice/filter"
+	"sluice/filter/internal/traits"
 	"sluice/filter/sites"
 	"sluice/internal/mail/lookalike"
 )
@@ -17,30 +19,72 @@ const leastShared = 4
 // roles are names that a site has for itself under any domain, besides machines.
 var roles = []string{"admin", "administrator", "newsletter", "notifications", "office", "sales", "shop", "support"}
 
-// hasUnrelatedName reports whether the name in From has nothing to do with its domain: neither has a word of the other, and
-// the domain does not begin with the initials. A name without ASCII letters cannot be compared.
+// hasUnrelatedName reports whether the name in From has nothing to do with its domain.
 // QUIRK: services for forms, invoices and signatures write under the name of a customer, to whom replies go.
 func (m *message) hasUnrelatedName() bool {
-	label, _, _ := strings.Cut(filter.RegisteredDomain(m.domain), ".")
-	if strings.HasPrefix(label, "xn--") || m.repliesElsewhere() && !sameOwner(m.replyTo.Domain, m.from.Domain) {
+	if m.repliesElsewhere() && !sameOwner(m.replyTo.Domain, m.from.Domain) || fitsDomain(m.author, m.domain) {
 		return false
 	}
+	name := strings.Join(sites.Words(string(m.author)), "")
+	return !machines[name] && !slices.Contains(roles, name)
+}
+
+// fitsDomain reports whether a name or a domain has a word of the other, or the domain begins with the initials. A name
+// without ASCII letters cannot be compared, and so fits.
+func fitsDomain(author []byte, domain string) bool {
+	label, _, _ := strings.Cut(filter.RegisteredDomain(domain), ".")
+	return strings.HasPrefix(label, "xn--") || fitsLabel(author, label)
+}
+
+func fitsLabel(author []byte, label string) bool {
 	label = strings.ReplaceAll(label, "-", "")
 	var nameSpace, initialsSpace [64]byte
 	name, initials := nameSpace[:0], initialsSpace[:0]
-	for word := range bytes.FieldsFuncSeq(m.author, func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
+	for word := range bytes.FieldsFuncSeq(author, func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
 		start := len(name)
 		for _, c := range word {
 			name = append(name, c|0x20) // digits have that bit
 		}
 		if len(word) >= leastShared && strings.Contains(label, string(name[start:])) {
-			return false
+			return true
 		}
 		initials = append(initials, name[start])
 	}
-	return len(name) > 0 && !machines[string(name)] && !slices.Contains(roles, string(name)) &&
-		!bytes.Contains(name, []byte(label)) && !strings.HasPrefix(label, string(name)) &&
-		(len(initials) < 2 || !strings.HasPrefix(label, string(initials)))
+	return bytes.Contains(name, []byte(label)) || strings.HasPrefix(label, string(name)) ||
+		len(initials) >= 2 && strings.HasPrefix(label, string(initials))
+}
+
+// via matches the end of a name that says through whom the message has come. Anybody can write that.
+var via = regexp.MustCompile(`(?i)[ (\[]via .*`)
+
+// classifyName returns Name and NameKind of traits.Sum.
+func (m *message) classifyName() ([]string, traits.NameKind) {
+	name := m.author
+	at := via.FindIndex(name)
+	if at != nil {
+		name = name[:at[0]]
+	}
+	if len(name) > 0 && fitsDomain(name, m.domain) && m.brandInName == "" || m.sites.IsBrand(m.domain) || m.isBounce() {
+		return nil, traits.FittingName
+	}
+	if !ascii(name) {
+		name = lookalike.InASCII(name)
+	}
+	words := sites.Words(string(name))
+	mayBePerson := m.fromIs(sites.Mailbox) || len(words) > 1 && !slices.ContainsFunc(words, traits.IsRole)
+	kind := traits.ClassifyWords(words)
+	switch {
+	case m.brandInName != "" && (kind == traits.BrandName || !fitsDomain(name, m.domain)):
+		kind = traits.BrandName
+	case len(name) == 0:
+		kind = traits.PersonalName
+	case kind != traits.ForeignName:
+	case m.brandInName != "", m.repliesElsewhere() && fitsDomain(name, strings.ToLower(string(m.replyTo.Domain))):
+		return nil, traits.FittingName // a dealer who adds his own name, or the customer of a service
+	case m.isPersonal(), at != nil && m.isPosted(), mayBePerson && fitsLabel(name, strings.ToLower(string(m.from.Local))):
+		kind = traits.PersonalName
+	}
+	return words, kind
 }
 
 var jointsAsDots = strings.NewReplacer("_", ".", "-", ".")

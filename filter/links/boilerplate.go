@@ -20,11 +20,15 @@ func (p *page) classifyAnchor() boilerplate.Kind {
 	a := &p.anchor
 	kind, text := boilerplate.KindOf(a.href), bytes.TrimSpace(a.text)
 	hasOwnPicture := a.picture == large || a.picture == unsized && (!a.icon || a.pictures > 1)
+	// QUIRK: the names of Google's documents have no extension.
+	isDocument := a.icon && hasPrefixFold(a.href, "https://docs.google.com/") && p.showsAddress(text) == nil
 	switch {
+	case kind == boilerplate.Signature: // see maySign
+		return ""
 	case kind != boilerplate.File:
 	case p.s.traits.plain == 0: // these programs write a text version first
 		return ""
-	case a.long, a.hidden, hasOwnPicture, len(text) > 0 && !boilerplate.NamesFile(text):
+	case a.long, a.hidden, hasOwnPicture, len(text) > 0 && !isDocument && !boilerplate.NamesFile(text):
 		return ""
 	}
 	return kind

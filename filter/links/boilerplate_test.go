@@ -49,3 +49,37 @@ func TestNeutralLinksArePublished(t *testing.T) {
 		t.Errorf("a file's name has excused a link: %q", rules)
 	}
 }
+
+func TestSignatureLinks(t *testing.T) {
+	const text, lone = "The parcel has come, thank you. Kim", "links.lone"
+	link := func(url, words string) string { return `<a href="https://` + url + `">` + words + "</a>" }
+	const icon = `<img src="https://ssl.gstatic.com/docs/doclist/images/icon_11_document_list.png">`
+	site := link("www.lund.test/", "My website")
+	for _, c := range []struct{ text, links, want string }{
+		{text, site, ""},
+		{text, site + link("de.linkedin.com/in/kim-lund/", "LinkedIn") + link("wa.me/4670555", "WhatsApp"), ""},
+		{text, link("maps.app.goo.gl/Ab3", "Find us"), ""},
+		{text, link("outlook.office.com/bookwithme/user/1a@lund.test?anonymous&amp;ep=signature", "Book time"), ""},
+		{text, link("sprh.mn/?vip=kim@lund.test", "Superhuman"), ""},
+		{text, link("mailtrack.io?utm_source=gmail&amp;", "Mailtrack"), ""},
+		{text, link("docs.google.com/document/d/1kQ/edit?usp=drive_web", icon+"Minutes"), ""},
+		{text, link("lund-my.sharepoint.com/:x:/p/kim/Eab?e=1", "May.xlsx"), ""},
+		{text, link("lund.sharepoint.com/:x:/s/sales/Eab?e=1", "May.xlsx"), ""},
+		{text, link("lund.sharepoint.com/:x:/r/sites/sales/Shared%20Documents/May.xlsx?d=w1&amp;csf=1&amp;web=1", "May.xlsx"), ""},
+
+		{text, link("lund.sharepoint.com/:u:/r/sites/sales/SitePages/a.aspx", "May.xlsx"), lone},
+		{text, link("docs.google.com/document/d/1kQ/edit?usp=drive_web", "Open"), lone},
+		{text, link("lund.test/?id=1", "My website"), lone},
+		{text, link("login.lund.test/", "My website"), lone},
+		{text, link("www.linkedin.com/slink?code=a", "LinkedIn"), lone},
+		{text, link("lund.test/doc", "Open") + site, lone},
+		{"Your account is on hold.", site, lone},
+		{"Sign in to read the document.", site, lone},
+	} {
+		body := "--b\r\n\r\n" + c.text + "\r\n--b\r\nContent-Type: text/html\r\n\r\n" + c.text + c.links + "\r\n--b--\r\n"
+		_, rules := see(t, message("Content-Type: multipart/alternative; boundary=b", body))
+		if got := strings.Join(rules, " "); got != c.want {
+			t.Errorf("%q, want %q, for %q and %s", got, c.want, c.text, c.links)
+		}
+	}
+}

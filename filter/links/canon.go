@@ -20,6 +20,7 @@ const (
 	byNumber                       // that address is not written as four decimal numbers
 	hostEscapes                    // percent escapes in the host
 	hostHidden                     // invisible or control characters in scheme or authority
+	hostStyled                     // mathematical or circled letters in the host
 	oddSlashes                     // not two slashes after the scheme
 	wasDefanged                    // hxxp, [.]
 	inUnicode                      // the host has characters beyond ASCII, or an A-label

@@ -121,6 +121,9 @@ func (c *canon) decodeHost(h []byte) ([]byte, bool) {
 				c.tricks |= hostHidden
 				return -1
 			}
+			if isStyled(r) {
+				c.tricks |= hostStyled
+			}
 			return r
 		}, string(h))
 		name, err := dnsname.ToASCII(visible)
@@ -138,6 +141,12 @@ func (c *canon) decodeHost(h []byte) ([]byte, bool) {
 		}
 	}
 	return h, true
+}
+
+// isStyled reports whether r is a mathematical, circled or squared letter or digit, which browsers read as a plain one.
+// Wide letters are left out, as East Asian keyboards write them.
+func isStyled(r rune) bool {
+	return r >= 0x1D400 && r <= 0x1D7FF || r >= 0x2460 && r <= 0x24EA || r >= 0x1F130 && r <= 0x1F149
 }
 
 // appendIPv6 appends an IPv6 address in brackets (RFC 3986 section 3.2.2), or the IPv4 address that

@@ -40,14 +40,16 @@ func (s *scanner) PartData(p *filter.Part, b []byte) {
 func (s *scanner) readWithPDF() {
 	t := &s.traits
 	if len(s.pdf) == 0 {
-		t.falseInvoice = t.isFalseInvoice(&t.wording)
+		t.falseInvoice, t.asksForCall = t.isFalseInvoice(&t.wording), t.isCallLure(&t.wording)
 		return
 	}
 	both := t.wording // other rules must not count the words of a document
 	both.Begin()
-	both.Write(pdftext.Extract(s.pdf))
+	document := pdftext.Extract(s.pdf)
+	t.spell(document)
+	both.Write(document)
 	both.Break()
-	t.falseInvoice = t.isFalseInvoice(&both)
+	t.falseInvoice, t.asksForCall = t.isFalseInvoice(&both), t.isCallLure(&both)
 	if both.Wallet && both.Points[phrases.Extortion] >= stockPhrases[phrases.Extortion].least && t.wording.Length() < shortLetter {
 		t.inDocument = 1<<extortion | 1<<wallet
 	}

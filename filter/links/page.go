@@ -325,6 +325,7 @@ func (p *page) endAnchor() {
 		t.blank.domain, t.blank.href = domain, string(a.href)
 	case at.decoy, domain != t.from && p.isSignature():
 	default:
+		t.beyondSignature = t.beyondSignature || !p.maySign(domain)
 		if t.anchors <= fewLinks {
 			t.ownLinks.add(a.href, domain, t.from, shown != nil)
 		}

@@ -30,7 +30,7 @@ func (o *ownLinks) add(href []byte, domain, from string, shown bool) {
 	_, address, _ := bytes.Cut(href, []byte("//"))
 	host, path, _ := bytes.Cut(address, []byte("/"))
 	switch {
-	case len(bytes.TrimRight(path, "/")) <= len("en"):
+	case isFrontPage(path):
 		o.front = true
 	case shown:
 	case bytes.IndexByte(path, '?') >= 0: // QUIRK: mailing services count clicks at a subdomain of their customer, without https.
@@ -111,6 +111,7 @@ func (s *scanner) judgeSender() {
 		return
 	}
 	s.excuse()
+	t.spareSignature(p)
 	s.countFiles(p)
 	t.home = t.sum.LeadsHome(p)
 	isPicture := s.notes[pictureOnly].state == noted && !t.home && (!t.inward || t.anchors > 0)

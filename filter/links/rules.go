@@ -53,6 +53,7 @@ const (
 	throwawaySite
 	borrowedName
 	freePicture
+	falseName
 	ruleCount
 	firstTrait = hosted
 )
@@ -104,4 +105,5 @@ var Rules = catalog.Select[filter.Rules]([]string{
 	throwawaySite:  "links.throwaway",
 	borrowedName:   "links.borrowed_name",
 	freePicture:    "links.free_picture",
+	falseName:      "text.false_name",
 })

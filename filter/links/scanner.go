@@ -214,7 +214,7 @@ func (s *scanner) Close() {
 	clear(s.seen)
 	clear(s.hosts)
 	clear(s.leaves)
-	*s = scanner{canon: s.canon, pages: s.pages[:0], seen: s.seen, hosts: s.hosts, leaves: s.leaves[:0], code: s.code, pdf: s.pdf[:0], traits: traits{called: s.traits.called[:0]}, series: series{code: s.series.code}}
+	*s = scanner{canon: s.canon, pages: s.pages[:0], seen: s.seen, hosts: s.hosts, leaves: s.leaves[:0], code: s.code, pdf: s.pdf[:0], traits: traits{called: s.traits.called[:0], spelling: s.traits.spelling[:0]}, series: series{code: s.series.code}}
 	scanners.Put(s)
 }
 

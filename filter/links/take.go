@@ -208,6 +208,7 @@ var disguises = [...]struct {
 }{
 	{withUser, userinfo, ""}, {byAddress, rawAddress, ""}, {wasDefanged, defanged, ""}, {byNumber, obfuscated, "number"},
 	{hostEscapes, obfuscated, "escapes"}, {hostHidden, obfuscated, "invisible"}, {oddSlashes, obfuscated, "slashes"},
+	{hostStyled, obfuscated, "letters"},
 }
 
 // judge notes how an address was disguised.

@@ -10,6 +10,7 @@ import (
 	"sluice/filter/internal/phrases"
 	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
+	"sluice/internal/mail/boilerplate"
 	"sluice/internal/mail/dnsname"
 	"sluice/internal/mail/gateway"
 	"sluice/internal/mail/redirect"
@@ -32,7 +33,8 @@ type traits struct {
 	quote     quoteFinder
 	clickable int // different links that readers can click, without those inside them
 	wording   phrases.Reader
-	plain     int // octets of plain text that the message shows
+	plain     int    // octets of plain text that the message shows
+	spelling  []byte // see spell
 
 	// Of the pages that are shown, not of files.
 	letters int                           // octets of text that are not blank, up to visible.Exact, of the page with most
@@ -42,6 +44,8 @@ type traits struct {
 	targets [fewLinks]string              // the first registered domains of anchors that do not show their address
 	blank   struct{ domain, href string } // of an empty anchor, which counts if there is no other
 	inward  bool                          // one leads to the reader's own, and is not among the others
+
+	beyondSignature bool // an anchor is none of a signature
 
 	ownLinks    ownLinks
 	freePicture bool // one is loaded from a service where anybody can put it
@@ -56,6 +60,7 @@ type traits struct {
 	onlyBlank    bool // all anchors are empty
 	ended        bool
 	falseInvoice bool
+	asksForCall  bool    // see isCallLure
 	inDocument   ruleSet // the rules that the words of a PDF break
 
 	inPDF    string // the registered domain to which the links in PDF files lead
@@ -87,7 +92,9 @@ func (t *traits) field(f mime.Field) {
 		t.answers = true
 	case isField(f, "subject"):
 		var space [256]byte
-		t.wording.Write(mime.AppendWords(space[:0], f.Value))
+		subject := mime.AppendWords(space[:0], f.Value)
+		t.spell(subject)
+		t.wording.Write(subject)
 		t.wording.Break()
 	case isField(f, "from") && t.from == "":
 		// QUIRK: a comma outside quotes makes an author without address.
@@ -109,6 +116,9 @@ func isField(f mime.Field, name string) bool {
 // read reads text that the message shows.
 func (t *traits) read(text []byte) {
 	t.wording.Write(text)
+	if t.sum.NameKind != sums.FittingName {
+		t.spell(text)
+	}
 	if t.answers || t.sum.ClaimsReply {
 		t.quote.write(text)
 	}
@@ -194,7 +204,7 @@ func (s *scanner) site(at place, h *knownHost, rest string, depth int) {
 		}
 		return
 	}
-	if k&sites.Short != 0 {
+	if k&sites.Short != 0 && boilerplate.KindOf([]byte("https://"+h.name+rest)) != boilerplate.Signature {
 		s.note(shortened, at, "")
 	}
 	if k&sites.Hosting != 0 {

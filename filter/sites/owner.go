@@ -41,7 +41,7 @@ func (l *List) ShareBrand(a, b string) bool {
 func (l *List) isOwner(domain, brand string) bool {
 	domain = dnsname.Fold(domain)
 	kind, top := l.Of(domain), lastLabel(domain)
-	if kind&(Mailbox|Hosting) != 0 {
+	if kind&(Mailbox|Hosting) != 0 || !isDomain(top) {
 		return false
 	}
 	if ownEndings[top] != "" && top != domain {

@@ -39,6 +39,7 @@ type Reader struct {
 	Millions bool       // there is a sum of a million or more, in dollars, euros or pounds
 	Phone    bool       // a number of 10 to 13 digits follows a word such as "call"
 	Wallet   bool       // there is a word like the address of a Bitcoin wallet
+	Cues     Cues
 
 	splitter
 	table  *table
@@ -56,6 +57,7 @@ type Reader struct {
 	large    int  // the last word that stood for millions, counted from 1
 	currency int  // the last word that was a currency, likewise
 	called   int  // the last word that may come before a telephone number, likewise
+	hundreds int  // the last number of three digits, likewise
 	dialled  int  // digits of the numbers in a row
 	run      run
 
@@ -65,7 +67,7 @@ type Reader struct {
 // Begin begins another text. A phrase that an earlier one had does not count again.
 func (r *Reader) Begin() {
 	r.Break()
-	r.most, r.called = r.Length(), 0
+	r.most, r.called, r.hundreds = r.Length(), 0, 0
 	r.words, r.last, r.nBegun, r.number, r.large, r.currency = 0, 0, 0, false, 0, 0
 }
 
@@ -292,6 +294,7 @@ func (r *Reader) addWord(w word) {
 	if r.dialled += w.digits; r.dialled >= 10 && r.dialled <= 13 && r.called > 0 && r.words-r.called <= nearPhone {
 		r.Phone = true
 	}
+	r.addNumberCues(w)
 	r.number = w.digits > 0
 	if r.large > 0 && r.currency > 0 && max(r.large-r.currency, r.currency-r.large) <= nearWords {
 		r.Millions = true
@@ -301,6 +304,7 @@ func (r *Reader) addWord(w word) {
 // addPhrase counts the phrase with this hash if there is one, and notes if longer ones begin so.
 func (r *Reader) addPhrase(t *table, h hash) {
 	e := t.find(h)
+	r.Cues |= e.cues
 	if e.continues {
 		r.begun[r.nBegun] = h
 		r.nBegun++

@@ -54,11 +54,12 @@ type entry struct {
 	kind      Kind
 	points    uint8 // 0: it is no phrase
 	continues bool  // a longer phrase begins with it
+	cues      Cues
 }
 
-// tableSlots is the size of a table: 8,192 entries, of which half may be used.
+// tableSlots is the size of a table: 16,384 entries, of which half may be used.
 const (
-	slotBits   = 13
+	slotBits   = 14
 	tableSlots = 1 << slotBits
 )
 
@@ -116,11 +117,11 @@ func parseTable(text string) (*table, error) {
 		}
 		name, list, _ := strings.Cut(line, " ")
 		kind, ok := kindByName[name]
-		if !ok {
+		if !ok && cueByName[name] == 0 {
 			return nil, fmt.Errorf("line %d: unknown kind %q", i+1, name)
 		}
 		for phrase := range strings.SplitSeq(list, ",") {
-			if err := t.add(kind, strings.TrimSpace(phrase)); err != nil {
+			if err := t.add(kind, cueByName[name], strings.TrimSpace(phrase)); err != nil {
 				return nil, fmt.Errorf("line %d: %w", i+1, err)
 			}
 		}
@@ -128,7 +129,8 @@ func parseTable(text string) (*table, error) {
 	return t, nil
 }
 
-func (t *table) add(kind Kind, phrase string) error {
+// add gives a phrase a cue, or else a kind.
+func (t *table) add(kind Kind, cue Cues, phrase string) error {
 	var s splitter
 	var h hash
 	words := 0
@@ -155,10 +157,12 @@ func (t *table) add(kind Kind, phrase string) error {
 		h = h.then(w.hash)
 	}
 	e := t.find(h)
-	if words == 0 || words > longestPhrase || e.points > 0 {
+	if words == 0 || words > longestPhrase || cue == 0 && e.points > 0 {
 		return fmt.Errorf("%q is empty, too long or there already", phrase)
 	}
-	if e.kind, e.points = kind, 1; phrase[0] == '!' {
+	if cue != 0 {
+		e.cues |= cue
+	} else if e.kind, e.points = kind, 1; phrase[0] == '!' {
 		e.points = 2
 	}
 	t.set(h, e)

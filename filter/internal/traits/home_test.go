@@ -40,7 +40,7 @@ func TestCountedClicks(t *testing.T) {
 		{"another service has", firm, sendGrid, "notely.test mtasv.net", away},
 		{"From is not authenticated", firm, sendGrid, "sendgrid.info", away},
 		{"a freemail address", "From: a@gmail.com\nTo: bob@y.test\n", sendGrid, "gmail.com sendgrid.info", away},
-		{"a brand's name", "From: PayPal <a@notely.test>\nTo: bob@y.test\n", sendGrid, "notely.test sendgrid.info", "headers.from_brand " + away},
+		{"a brand's name", "From: PayPal <a@notely.test>\nTo: bob@y.test\n", sendGrid, "notely.test sendgrid.info", "headers.from_brand links.picture text.false_name text.threat"},
 		{"Postmark", firm, "https://track.pstmrk.it/3s/app.notely.test%2Fa/x", "notely.test pm.mtasv.net", ""},
 		{"for another site", firm, "https://track.pstmrk.it/3s/lure.test%2Fa/x", "notely.test pm.mtasv.net", away},
 		{"Mailjet, without https", firm, "http://x.mjt.lu/lnk/a/1/b", "notely.test mailjet.com", ""},

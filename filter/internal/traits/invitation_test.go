@@ -20,7 +20,7 @@ func TestCircularWithAForm(t *testing.T) {
 		wantRules(t, form, office+linking(trip, form), own, "links.elsewhere")
 	}
 	wantRules(t, "a document", office+linking(trip, "docs.google.com/document/d/1"), own, "links.lone")
-	wantRules(t, "a threat", office+linking(urgent, "forms.gle/a"), own, "links.hosting links.lone text.threat")
+	wantRules(t, "a threat", office+linking(urgent, "forms.gle/a"), own, "links.hosting links.lone text.false_name text.threat")
 	wantRules(t, "a decoy", office+linking(trip, "forms.gle/a bit.ly/a"), own, "links.elsewhere links.hosting")
 }
 

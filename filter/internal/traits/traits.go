@@ -19,11 +19,13 @@ type Sum struct {
 	// another address. Package headers sets it when the header has ended; only scanners may use it.
 	Concealed bool
 	// Package headers sets these at the same time.
-	Unrelated   bool   // the name in From has nothing to do with its domain
-	Personal    bool   // but the address is made of it, as that of a person at a firm is
-	Brand       string // by whose name the message goes, though it is not from there
-	ClaimsOwn   bool   // likewise, by that of the recipient's domain
-	ClaimsReply bool   // the subject begins with Re:, but no field names an earlier message or a list
+	Unrelated   bool     // the name in From has nothing to do with its domain
+	Personal    bool     // but the address is made of it, as that of a person at a firm is
+	Brand       string   // by whose name the message goes, though it is not from there
+	ClaimsOwn   bool     // likewise, by that of the recipient's domain
+	ClaimsReply bool     // the subject begins with Re:, but no field names an earlier message or a list
+	Name        []string // the words of the name in From, in lower case, unless it fits
+	NameKind    NameKind
 	// Forwarded reports that From is a forwarder's, and that all links lead to the author whom it names. Package headers
 	// sets it when the message has ended; only scanners may use it.
 	Forwarded bool

@@ -42,7 +42,7 @@ func TestRemove(t *testing.T) {
 
 func TestEachRowCanMatch(t *testing.T) {
 	for _, row := range splitRows(linkRows) {
-		if len(row) != 3 || !slices.Contains([]Kind{Footer, Icon, File}, Kind(row[0])) {
+		if len(row) != 3 || !slices.Contains([]Kind{Footer, Icon, File, Signature}, Kind(row[0])) {
 			t.Errorf("malformed row %q", row)
 		}
 	}

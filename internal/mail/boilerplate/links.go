@@ -21,6 +21,9 @@ const (
 	Footer Kind = "footer" // it leads to the program's maker
 	Icon   Kind = "icon"   // it is the picture in a footer, or before a file's name
 	File   Kind = "file"   // it leads to a file, which anybody can have put there
+
+	// Signature is a profile, a chat, a map or a booking page, which anybody can have.
+	Signature Kind = "signature"
 )
 
 //go:embed links.txt
@@ -45,7 +48,7 @@ var addresses = sync.OnceValue(func() map[string][]address {
 })
 
 // An ending is the last octets of a host, as many as the shortest listed one has.
-type ending [6]byte
+type ending [5]byte
 
 // endings has those of the listed hosts. It turns most of a newsletter's links away before their host is read.
 var endings = sync.OnceValue(func() map[ending]bool {
@@ -68,9 +71,9 @@ func splitRows(text string) (rows [][]string) {
 	return rows
 }
 
-// hostPrefix matches what rows leave out of a host: a firm's name at OneDrive, or the last word of a footer.
+// hostPrefix matches what rows leave out of a host: a firm's name at SharePoint, a country at LinkedIn, or the last word of a footer.
 // QUIRK: Avast and AVG write "Virus-free.www.avg.com".
-var hostPrefix = regexp.MustCompile(`^[\pL\d-]+(?:(-my\.)|\.www\.)`)
+var hostPrefix = regexp.MustCompile(`^[\pL\d-]+(?:\.((?:sharepoint|linkedin)\.com)$|\.www\.)`)
 
 // KindOf returns the kind of an address as it is written. Programs disguise nothing, so no other spelling counts.
 func KindOf(url []byte) Kind {
@@ -83,7 +86,7 @@ func KindOf(url []byte) Kind {
 		return ""
 	}
 	host, rest := bytes.TrimPrefix(url[:end], []byte("www.")), bytes.TrimPrefix(url[end:], []byte("/"))
-	if bytes.Contains(host, []byte("-my.")) || bytes.Contains(host, []byte(".www.")) {
+	if bytes.HasSuffix(host, []byte(".sharepoint.com")) || bytes.HasSuffix(host, []byte(".linkedin.com")) || bytes.Contains(host, []byte(".www.")) {
 		host = hostPrefix.ReplaceAll(host, []byte("$1"))
 	}
 	for _, a := range addresses()[string(host)] {

@@ -1,0 +1,99 @@
+package links
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"sluice/filter/internal/phrases"
+	sums "sluice/filter/internal/traits"
+)
+
+// A calm lure has the words of a true notice, and often an authenticated sender. What gives it away is that it does not
+// say whose domain it comes from.
+
+// longestSpelling is how much text is searched for the sender's name: 2,048 letters, a notice with its signature.
+const longestSpelling = 2048
+
+// spell keeps the first ASCII letters, digits and dots of the text, so that "Bright PC" is found for bright-pc.test.
+func (t *traits) spell(text []byte) {
+	for i := 0; i < len(text) && len(t.spelling) < longestSpelling; i++ {
+		if c := text[i]; isAlpha(c) || isDigit(c) || c == '.' {
+			t.spelling = append(t.spelling, lower(c))
+		}
+	}
+}
+
+// spellDomain returns the first label of a registered domain, without hyphens.
+func spellDomain(domain string) string {
+	label, _, _ := strings.Cut(domain, ".")
+	return strings.ReplaceAll(label, "-", "")
+}
+
+// identifiesWriter reports whether a person speaks in the text, or it names the firm in From other than in an address.
+func (t *traits) identifiesWriter(text *phrases.Reader) bool {
+	_, ending, _ := strings.Cut(t.from, ".")
+	name := spellDomain(t.from)
+	return text.Cues.Has(phrases.Writer) ||
+		len(name) > 2 && t.sites.Of(t.from) == 0 && bytes.Count(t.spelling, []byte(name)) > bytes.Count(t.spelling, []byte(name+"."+ending))
+}
+
+// leadsToNamed reports whether all links lead to the site that the name in From stands for, as after a forwarder.
+func (t *traits) leadsToNamed() bool {
+	target := t.sum.OnlyTarget()
+	switch {
+	case target == "", t.sites.Of(target) != 0, t.sum.NameKind == sums.RoleName:
+		return false
+	case t.sum.NameKind == sums.BrandName:
+		return slices.Contains(t.sum.Name, spellDomain(target)) && (strings.HasSuffix(target, ".com") || t.sites.IsBrand(target))
+	}
+	return strings.Contains(strings.Join(t.sum.Name, ""), spellDomain(target))
+}
+
+// findLures returns the rules that a calm lure breaks.
+func (t *traits) findLures(p sums.Proof, bulk bool) ruleSet {
+	hasLink := t.home || t.sum.LeadsToStranger() || t.sum.Brand != "" && t.hidesAddress()
+	switch {
+	case t.sum.NameKind == sums.FittingName, t.sum.Forwarded, t.leadsToNamed(), t.sum.Invites(p):
+		return 0
+	case t.asksForCall && !t.sum.HasOwnLink(p) && !bulk && !p.KnowsAuthor():
+		return 1<<callback | 1<<stock
+	case t.sum.NameKind == sums.PersonalName, !hasLink:
+		return 0
+	}
+	return t.findFalseName(bulk && (t.home || !t.isLetter()))
+}
+
+// findFalseName returns the rules for a lure with a link. The less the name claims, the more the text must show.
+func (t *traits) findFalseName(isNewsletter bool) ruleSet {
+	const weak, strong ruleSet = 1 << falseName, 1<<falseName | 1<<stock
+	cues, kind := t.wording.Cues, t.sum.NameKind
+	alarms := cues&(phrases.Trouble|phrases.SignIn) != 0 || t.wording.Points[phrases.Threat] >= 2
+	forAccount := alarms && cues.Has(phrases.Account)
+	namesCoins := cues&(phrases.Crypto|phrases.Custody) != 0
+	forCoins := alarms && cues.Has(phrases.Holdings) && namesCoins || cues.Has(phrases.Crypto|phrases.Giveaway)
+	isAnonymous := !t.identifiesWriter(&t.wording)
+	switch {
+	case kind == sums.BrandName && (forCoins || isAnonymous && (forAccount || alarms && namesCoins || cues.Has(phrases.Crypto) && !t.home)):
+		if t.sum.Brand != "" { // headers.from_brand has given the other half
+			return weak
+		}
+		return strong
+	case isNewsletter, !isAnonymous, kind == sums.RoleName && t.home:
+		return 0
+	case forCoins:
+		return strong
+	case forAccount && !t.home && t.isLetter():
+		return weak
+	}
+	return 0
+}
+
+// isCallLure reports whether a text gives a number to call about a large charge or a sign-in at a company that is often
+// imitated. A dealer writes the same, but says who he is.
+func (t *traits) isCallLure(text *phrases.Reader) bool {
+	cues := text.Cues
+	hasNumber := text.Phone || cues.Has(phrases.Dialable)
+	alarms := cues.Has(phrases.Paid|phrases.Goods|phrases.Hundreds) || cues.Has(phrases.SignIn) || cues.Has(phrases.Trouble|phrases.Account) && t.sum.NameKind != sums.PersonalName
+	return hasNumber && alarms && (cues.Has(phrases.Imitated) || t.sum.NameKind == sums.BrandName) && text.Points[phrases.Complaint] == 0 && !t.identifiesWriter(text)
+}

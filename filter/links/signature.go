@@ -1,0 +1,41 @@
+package links
+
+import (
+	"bytes"
+
+	"sluice/filter/internal/phrases"
+	sums "sluice/filter/internal/traits"
+	"sluice/internal/mail/boilerplate"
+)
+
+// maySign reports whether the open anchor is one that people put below their letters: to a site's front page, a profile,
+// a chat, a map or a booking page. domain is where it leads.
+func (p *page) maySign(domain string) bool {
+	a, t := &p.anchor, &p.s.traits
+	if t.plain == 0 || t.listed || a.picture == large { // mail programs write a text version first
+		return false
+	}
+	_, address, _ := bytes.Cut(a.href, []byte("//"))
+	host, path, _ := bytes.Cut(bytes.TrimPrefix(address, []byte("www.")), []byte("/"))
+	isFront := bytes.EqualFold(host, []byte(domain)) && isFrontPage(path) && t.sites.Of(domain) == 0
+	return isFront && !isButton(a.text) || boilerplate.KindOf(a.href) == boilerplate.Signature
+}
+
+func isButton(text []byte) bool {
+	var words phrases.Reader
+	words.Write(text)
+	words.Break()
+	return words.Cues.Has(phrases.Button)
+}
+
+// isFrontPage reports whether a path has at most a language.
+func isFrontPage(path []byte) bool { return len(bytes.TrimRight(path, "/")) <= len("en") }
+
+// spareSignature forgets the anchors of a calm letter whose author writes openly, if all may be his signature's.
+func (t *traits) spareSignature(p sums.Proof) {
+	cues := t.wording.Cues
+	urges := t.sum.Urges || cues.Has(phrases.Prompt) || cues.Has(phrases.Account|phrases.Trouble)
+	if !t.beyondSignature && t.blank.href == "" && !urges && !t.sum.Misleads && t.writesOpenly(p) {
+		t.anchors, t.secure, t.targets, t.ownLinks = 0, false, [fewLinks]string{}, ownLinks{}
+	}
+}
