@@ -53,12 +53,12 @@ var vbaCalls = wordSet(`
 	transformnode transformdocument insertfile insertfromfile insertdatabase importfragment applytemplate applytheme
 	virtualalloc virtualallocex rtlmovememory createthread createremotethread callwindowproca enumsystemlocalesa
 
-	follow followhyperlink navigate navigate2 launchurl webservice querytables querytable queries connections refreshall
+	follow followhyperlink navigate navigate2 launchurl webservice querytables querytable queries connections
 	xmlimport xmlmaps changelink updatelink linkformat addpicture addpicture2 userpicture send sendmail
 	urldownloadtofile urldownloadtofilea adodb xmlhttp winhttprequest
 
 	saveas saveas2 savecopyas savecopyas2 saveasxmldata saveasfile savetofile savepicture savesetting export exportfragment
-	exportasfixedformat publishobjects printtofile prtofilename outputfilename filecopy kill mkdir rmdir setattr
+	publishobjects printtofile prtofilename outputfilename filecopy kill mkdir rmdir setattr
 	createtextfile opentextfile openastextstream copyfile movefile createshortcut regwrite privateprofilestring
 	profilestring startuppath altstartuppath defaultfilepath`)
 

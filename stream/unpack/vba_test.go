@@ -14,6 +14,7 @@ func TestMacrosThatRunByThemselves(t *testing.T) {
 			`Cells(1, 1) = Environ("USERNAME") & Chr(10) & Chr(13) & Chr(34) & Chr(64 + n)`,
 			`Dim name As String: Dim c As New Collection: Set m = New Module1: c.Add name`,
 			`Set d = CreateObject("Scripting.Dictionary")`, `  Rem open the first sheet`,
+			`ThisWorkbook.RefreshAll`, `ActiveSheet.ExportAsFixedFormat 0, "may.pdf"`,
 			"Workbooks.Add\nSheets.Add After:=Sheets(1)\nThisWorkbook.Save\nThisWorkbook.Close SaveChanges:=False",
 		},
 		"office.autorun": {
