@@ -51,6 +51,8 @@ type model struct {
 // counts reports whether the model has shown that it tells spam from good mail.
 func (m *model) counts() bool { return m.weights != nil && m.findsSpam() && m.sparesGood() }
 
+func (m *model) lacksExamples() bool { return m.good < leastForModel || m.spam < leastForModel }
+
 func (m *model) findsSpam() bool { return 4*m.spamAbove >= m.spam }
 
 func (m *model) sparesGood() bool { return m.goodAbove <= m.countAllowed() }
@@ -65,7 +67,7 @@ func (m *model) tagsAlone() bool { return m.counts() && 10*m.spamSure >= m.spam 
 // describeLack returns why the model does not count, for people, or "".
 func (m *model) describeLack() string {
 	switch {
-	case m.good < leastForModel || m.spam < leastForModel:
+	case m.lacksExamples():
 		return fmt.Sprintf("It needs %d examples each of good mail and of spam, and has %d and %d.", leastForModel, m.good, m.spam)
 	case !m.findsSpam():
 		return fmt.Sprintf("It recognises %d of its %d examples of spam, and needs a quarter.", m.spamAbove, m.spam)
@@ -78,7 +80,7 @@ func (m *model) describeLack() string {
 // fit returns the model of some examples, whatever their order, or nil if ctx ends first.
 func fit(ctx context.Context, bg backgroundFunc, good, spam []*example) *model {
 	m := &model{good: len(good), spam: len(spam)}
-	if m.good < leastForModel || m.spam < leastForModel {
+	if m.lacksExamples() {
 		return m
 	}
 	all := slices.Concat(good, spam)

@@ -55,8 +55,9 @@ type Learner struct {
 	fetching sync.Mutex        // held while another pod is asked; guards cursors
 	cursors  map[string]uint64 // by pod: its last change that is merged here
 
-	fitting sync.Mutex // held during a fit; guards fitted
-	fitted  uint64     // set.changes of the model
+	fitting sync.Mutex // held during a fit; guards fitted and rounds
+	fitted  uint64     // set.news of the model
+	rounds  int        // since it was fitted
 
 	mu  sync.Mutex // guards set, and harmless of all waiters; mail never takes it
 	set set
@@ -89,7 +90,7 @@ func (l *Learner) Set(s Settings) {
 	defer l.mu.Unlock()
 	l.set.room = l.countLabelRoom()
 	l.set.trim()
-	l.set.changes++
+	l.set.news += urgentNews
 	l.mergeLocked(nil)
 	select {
 	case l.reset <- struct{}{}:
@@ -189,7 +190,7 @@ func (l *Learner) followOpinions(ctx context.Context) {
 	}
 }
 
-// doRound brings the set and the model up to date.
+// doRound brings the set up to date, and the model if that is due.
 func (l *Learner) doRound(ctx context.Context) {
 	l.merge(l.waiting.takeFresh())
 	if l.settings.Load().On {
@@ -216,11 +217,13 @@ func (l *Learner) promote() {
 	l.mergeLocked(good)
 }
 
-// refit replaces the model if the set has changed.
+// refit replaces the model if that is due.
 func (l *Learner) refit(ctx context.Context) {
 	l.fitting.Lock()
 	defer l.fitting.Unlock()
-	if l.countChanges() != l.fitted {
+	l.rounds++
+	news, examples := l.measureSet()
+	if b := (backlog{news - l.fitted, l.rounds}); b.isDue(l.model.Load(), examples, l.settings.Load().Every) {
 		l.fitLocked(ctx, 0)
 	}
 }
@@ -234,20 +237,21 @@ func (l *Learner) fitAnew(ctx context.Context, tenant uint64) (*model, []test) {
 	return l.model.Load().choose(tenant), tests
 }
 
-func (l *Learner) countChanges() uint64 {
+func (l *Learner) measureSet() (news uint64, examples int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.set.changes
+	return l.set.news, len(l.set.entries)
 }
 
 // fitLocked replaces the model, and returns the tests of that for a tenant. The caller must hold fitting.
 func (l *Learner) fitLocked(ctx context.Context, tenant uint64) (tests []test) {
-	changes := l.countChanges()
+	news, _ := l.measureSet()
 	next := fitAll(ctx, l.background, l.listExamples(), int(l.settings.Load().Memory/memoryOfOwnModel))
 	if next == nil {
 		return nil
 	}
-	l.fitted, tests, next.tests = changes, next.choose(tenant).tests, nil
+	l.fitted, l.rounds = news, 0
+	tests, next.tests = next.choose(tenant).tests, nil
 	for _, one := range slices.Concat(next.own, next.partial) {
 		one.tests = nil
 	}

@@ -27,6 +27,7 @@ type entry struct {
 type set struct {
 	entries map[uint64]entry // by ID
 	changes uint64           // counts the examples that were entered
+	news    uint64           // adds up how much the changes matter to the model
 	room    int64            // octets for each label
 	octets  int64
 }
@@ -43,6 +44,7 @@ func (s *set) merge(all []*example) {
 	for _, x := range all {
 		if s.wants(x) {
 			s.changes++
+			s.news += x.weighNews()
 			s.entries[x.ID] = entry{x, s.changes}
 		}
 	}
