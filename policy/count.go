@@ -27,11 +27,14 @@ func (j judge) count(room []tally.Line, findings []*Finding, withShadow bool) ([
 func (j judge) makeLine(f *Finding, withShadow bool) tally.Line {
 	r := j.scope.rules.of(f.Rule)
 	l := tally.Line{
-		Given: tally.ToGrains(f.Score + f.Withheld), Counted: tally.ToGrains(f.Score), Why: f.Note.Why, Source: f.findSource(),
+		Given: tally.ToGrains(f.Score + f.Withheld), Counted: tally.ToGrains(f.Score), Why: f.Note.Why, Source: f.findSource(), Kind: f.Note.Kind,
 		Leeway: tally.ToGrains(f.Leeway), Withheld: tally.ToGrains(f.Withheld), Set: tally.ToGrains(r.score), IsSet: r.scored,
 	}
 	if l.Why != "" {
 		l.Given = tally.ToGrains(f.Note.Given)
+	}
+	if tally.TagsByPoints(f.Rule) {
+		l.Kind = tally.LockedFile
 	}
 	l.Most = l.Given
 	if most := tally.FindMost(f.Rule, l.Source); most > 0 {

@@ -13,7 +13,7 @@
 // everybody is noticed at once (decoy.go). connect.go tests lists for check-config.
 //
 // Each list is a rule of its own. It gives a message one score, that of the worst subject that it
-// lists. Nobody is refused or deferred because DNS fails.
+// lists. Links to the recipients' own site are left out. Nobody is refused or deferred because DNS fails.
 package dnsbl
 
 import (
@@ -88,6 +88,7 @@ var (
 // New returns a module. The settings must be valid (see Validate). Succeed starts background work.
 func New(s Settings) *Module {
 	s.Timeout = cmp.Or(s.Timeout, DefaultTimeout)
+	s.Sites = cmp.Or(s.Sites, sites.Default())
 	if s.Log == nil {
 		s.Log = slog.New(slog.DiscardHandler)
 	}

@@ -135,6 +135,7 @@ func (m *Module) score(ctx context.Context, asked []question, before func() []su
 			}
 			f.Score, f.Note = q.score-b.score, tally.Note{Given: q.score, Why: tally.Repeated}
 		}
+		f.Note.Kind = q.findKind()
 		if f.Score >= 0 {
 			f.Text = words[q.kind]
 			if q.reason != "" {
@@ -144,6 +145,23 @@ func (m *Module) score(ctx context.Context, asked []question, before func() []su
 		found = append(found, f)
 	}
 	return found
+}
+
+// findKind returns which of the tally's limits is for q's answer, or 0.
+func (q *question) findKind() tally.Kind {
+	switch {
+	case !slices.Contains(q.list.PresetScores, q.score):
+	case q.score < 0:
+		return tally.TrustedServer
+	case q.kind == Links:
+		return tally.ListedLink
+	}
+	return 0
+}
+
+// listsSender reports whether the answer speaks against a domain that the message is from.
+func (q question) listsSender() bool {
+	return (q.kind == From || q.kind == DKIM) && q.result == isListed && q.score > 0
 }
 
 // words tell a refused sender what is listed. The list's explanation follows.

@@ -8,6 +8,9 @@ import (
 	"sync"
 
 	"sluice/filter"
+	"sluice/internal/filter/sender"
+	"sluice/internal/filter/tally"
+	"sluice/policy"
 	"sluice/stream/mime"
 )
 
@@ -23,6 +26,9 @@ func (m *Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel)
 	sc := &scanner{module: m, session: s, envelope: e, channel: ch, texts: map[*filter.Part]*text{}, signed: make(chan struct{})}
 	if m.exempts(s) {
 		sc.relay = new(relay)
+	}
+	if sc.isIncoming() {
+		sc.own = findOwnSite(m.settings.Sites, e.Recipients)
 	}
 	filter.Links.Subscribe(ch, sc.link)
 	filter.Identities.Subscribe(ch, sc.identity)
@@ -44,6 +50,7 @@ type scanner struct {
 	channel  *filter.Channel
 	about    []subject
 	hosts    []string               // of links, each once; Finish chooses among them
+	own      string                 // the site whose links are not looked up; empty: none
 	relay    *relay                 // nil: the client is not exempt
 	texts    map[*filter.Part]*text // of open parts
 
@@ -73,7 +80,12 @@ func (s *scanner) add(kind, text string) {
 	}
 }
 
+func (s *scanner) isIncoming() bool { return s.session.Provenance.Direction == policy.Incoming }
+
 func (s *scanner) link(l filter.Link) {
+	if s.own != "" && strings.HasSuffix(l.Host, s.own) && sender.NameOf(l.Host, s.module.settings.Sites) == s.own {
+		return
+	}
 	if s.module.asks(Links) && !slices.Contains(s.hosts, l.Host) {
 		s.hosts = append(s.hosts, l.Host)
 	}
@@ -135,13 +147,28 @@ func (s *scanner) Finish(ctx context.Context) error {
 	defer cancel()
 	asked := m.ask(limited, m.lists, s.about)
 	signing.Wait()
-	m.judge(ctx, s.channel, append(asked, bySigner...), func() []subject {
+	asked = append(asked, bySigner...)
+	found := m.score(ctx, asked, func() []subject {
 		if s.relay != nil {
 			return slices.Concat(s.relay.about, pathSubjects(s.envelope))
 		}
 		return slices.Concat(m.session(ctx, s.session), pathSubjects(s.envelope))
 	})
+	for _, f := range found {
+		if f.Note.Kind == tally.ListedLink && s.countsLinksInFull(limited, asked) {
+			f.Note.Kind = 0
+		}
+		s.channel.Publish(f)
+	}
 	return nil
+}
+
+// countsLinksInFull reports whether the message is from a listed domain, or is outgoing: that gets no tag, so below
+// rejection it would just leave.
+func (s *scanner) countsLinksInFull(ctx context.Context, asked []question) bool {
+	m := s.module
+	return !s.isIncoming() || slices.ContainsFunc(asked, question.listsSender) ||
+		slices.ContainsFunc(m.ask(ctx, m.lists, pathSubjects(s.envelope)), question.listsSender)
 }
 
 // askSigners waits until all signatures are verified, and returns the answers about their domains.

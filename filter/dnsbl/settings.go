@@ -50,6 +50,9 @@ type ListSettings struct {
 	Codes map[string]float64
 	Bits  map[string]float64
 	Score *float64
+	// PresetScores are those of the scores that no operator has chosen. With them, links alone get no
+	// message rejected, and trust in a server does not lift the tag from an encrypted file.
+	PresetScores []float64
 }
 
 // Allows reports whether an entry in the list can lower a message's score.

@@ -1,6 +1,6 @@
 // Package tally says what each finding counts, and why. Modules only publish what they saw, with their rules' points.
 //
-//	findings --> Sieve.Sift: excuses, common causes, caps --> Count: settings, other filters, reports, models --> score
+//	findings --> Sieve.Sift: excuses, common causes, caps --> Count: settings, other filters, reports, lists, models --> score
 //
 // Package filter sifts, as those steps are the same for all recipients, and the models read their result. Package policy
 // counts, with each recipient's settings. docs/reference/scoring.md has the steps in the same order.
@@ -59,6 +59,7 @@ type Line struct {
 	Why              Why    // the last step that has changed Counted
 	Leeway, Withheld Grains // as in policy.Finding
 	Source           Source
+	Kind             Kind
 	Most             Grains // that the rule can give; for all but models it is Given
 	Set              Grains // the operator's score for the rule, if IsSet
 	IsSet            bool
@@ -144,10 +145,11 @@ func Count(lines []Line, at Thresholds) Total {
 			top, most = i, l.Counted
 		}
 	}
+	linkLeeway := markLinkLeeway(lines, at.Reject)
 	firm := sumRules(lines, func(l Line) Grains { return l.Counted - l.Leeway }, false)
 	uncapped := sumRules(lines, func(l Line) Grains { return l.Counted + l.Withheld }, false)
 	score := sumRules(lines, func(l Line) Grains { return l.Counted }, true)
-	score = limitReports(lines, score, firm, at.Reject)
+	score = limitLeeway(lines, score, firm, at.Reject)
 	limitSure(lines, score)
 	if i := chooseModel(lines); i >= 0 {
 		uncapped += lines[i].Counted
@@ -156,7 +158,9 @@ func Count(lines []Line, at Thresholds) Total {
 			top = i
 		}
 	}
-	return Total{score, uncapped - score, top}
+	// Further lists do not make a message sure spam, to which a digest would give no row.
+	withheld := max(0, uncapped-linkLeeway-score)
+	return Total{limitTrust(lines, score, at.Tag), withheld, top}
 }
 
 // applySetting lets the operator's score count. Up to the rule's most it is one more cap, and a higher one counts in full.
@@ -196,12 +200,16 @@ func sumRules(lines []Line, value func(Line) Grains, final bool) Grains {
 	return sum[Other] + sum[ContentRule] + sum[FileModel]
 }
 
-// limitReports keeps the score below rejection, unless it gets there without leeway, and returns it.
-func limitReports(lines []Line, score, firm, reject Grains) Grains {
+// limitLeeway keeps the score below rejection, unless it gets there without leeway, and returns it.
+func limitLeeway(lines []Line, score, firm, reject Grains) Grains {
 	for i := 0; i < len(lines) && reject > 0 && firm < reject; i++ {
 		l := &lines[i]
 		if excess := min(l.Leeway, score-max(firm, reject-margin)); excess > 0 && !l.isGuess() {
-			l.count(l.Counted-excess, Reported)
+			why := Reported
+			if l.Kind == ListedLink {
+				why = LinksCap
+			}
+			l.count(l.Counted-excess, why)
 			score -= excess
 		}
 	}

@@ -17,6 +17,8 @@ const (
 	Set        Why = "set"
 	Surplus    Why = "surplus"
 	Reported   Why = "reported"
+	LinksCap   Why = "links"
+	TrustCap   Why = "trust"
 	SureCap    Why = "sure"
 	OneModel   Why = "one_model"
 	ModelCap   Why = "model"
@@ -36,6 +38,8 @@ var sentences = map[Why]string{
 	Set:        "The settings give the rule these points.",
 	Surplus:    "Another filter adds only what it has beyond the content rules.",
 	Reported:   "Points from users' reports stop below the threshold for rejection.",
+	LinksCap:   "Points for listed links stop below the threshold for rejection.",
+	TrustCap:   "A list's trust in the server does not lift the tag from an encrypted file.",
 	SureCap:    "Learned points above 5 count only up to a score of 9.9.",
 	OneModel:   "Only one model counts.",
 	ModelCap:   "A model's points stop below the threshold for rejection.",
@@ -55,10 +59,11 @@ func (w Why) Explain() string {
 // Applies reports whether a sifted finding stands. One that does not has no action either, and only explanations show it.
 func (l *Line) Applies() bool { return l.Why == "" || l.Why == LayoutCap || l.Why == SignsCap }
 
-// A Note is what a finding keeps of its line. It is zero while the finding counts what it was given.
+// A Note is what a finding keeps of its line. Given and Why are zero while the finding counts what it was given.
 type Note struct {
 	Given float64
 	Why   Why
+	Kind  Kind // from the module, until the finding is counted
 }
 
 // Note returns the note for l's finding.
@@ -66,7 +71,7 @@ func (l *Line) Note() Note {
 	if l.Why == "" {
 		return Note{}
 	}
-	return Note{l.Given.Points(), l.Why}
+	return Note{Given: l.Given.Points(), Why: l.Why}
 }
 
 // An Item is a line as people and scripts get it.

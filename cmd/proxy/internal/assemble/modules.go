@@ -161,9 +161,10 @@ func (b *builder) buildReputation() []filter.Entry {
 
 func (l *Loaded) dnsListsSettings() dnsbl.Settings {
 	s := dnsbl.Settings{Timeout: l.DNS.Timeout, Exempt: l.Auth.Exempt, Sites: l.KnownSites}
-	for _, c := range l.DNSLists {
+	for i, c := range l.DNSLists {
 		s.Lists = append(s.Lists, dnsbl.ListSettings{
 			Name: c.Name, Zone: string(c.Zone), Key: string(c.Key), Ask: c.Ask, Names: c.Names, Hash: c.Hash, Codes: c.Codes, Bits: c.Bits, Score: c.Score,
+			PresetScores: l.ListPresetScores(i),
 		})
 	}
 	return s
