@@ -400,7 +400,7 @@ type Learned struct {
 	Model      string        `key:"model" file:"name" doc:"File that \"sluice train\" has printed. Read again at a reload. If the file is damaged or missing, Sluice reports that and continues with the previous model."`
 	KnownAfter time.Duration `key:"known_after" default:"3d" doc:"How long after its first clean message an authenticated sender is known. Only mail of known senders counts as good mail, for the model and for reputation.good, so this also applies without a model. 0s: from the second message."`
 	Online     bool          `key:"online" default:"true" doc:"Learn while running, from known senders, reports, spamtraps and stopped mail: see training.md. It is off where model is set."`
-	Every      time.Duration `key:"every" default:"1m" min:"100ms" doc:"How often a pod fetches the examples of the others and, if they have changed, fits its model."`
+	Every      time.Duration `key:"every" default:"1m" min:"100ms" doc:"How often a pod fetches the examples of the others, and fits its model after a report or enough new examples."`
 	Keep       bool          `key:"keep" default:"false" restart:"yes" doc:"Also keep labelled examples in stores, encrypted, so that they outlast a restart of all pods. An example has no text, but whoever has the secrets can test which words a message had."`
 	Memory     Size          `key:"memory" default:"64MiB" doc:"Memory limit for examples, about 4 KiB each, and the model; at least 4MiB. Examples without a label go first. This memory is not part of limits.memory."`
 }

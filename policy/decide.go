@@ -41,8 +41,8 @@ type Finding struct {
 	// Local: the finding follows from the recipients' own settings, such as a word that they have banned. It says
 	// nothing about the message or its sender to other tenants.
 	Local bool
-	// Leeway is how many of the message's points rest on the word of single persons, who may be wrong. These points can
-	// get it tagged or quarantined, but never lift its score to the threshold for rejection.
+	// Leeway is how many of the message's points rest on the word of single persons, who may be wrong, or on wording that
+	// honest mail has too. These points can get it tagged or quarantined, but never lift its score to the threshold for rejection.
 	Leeway float64
 	// Withheld is how many points are kept out of Score, lest some rules together get a message rejected.
 	Withheld float64

@@ -37,7 +37,7 @@ var sentences = map[Why]string{
 	Shadow:     "The rule is in shadow mode.",
 	Set:        "The settings give the rule these points.",
 	Surplus:    "Another filter adds only what it has beyond the content rules.",
-	Reported:   "Points from users' reports stop below the threshold for rejection.",
+	Reported:   "Points from users' reports, and those for calm phishing, stop below the threshold for rejection.",
 	LinksCap:   "Points for listed links stop below the threshold for rejection.",
 	TrustCap:   "A list's trust in the server does not lift the tag from an encrypted file.",
 	SureCap:    "Learned points above 5 count only up to a score of 9.9.",
