@@ -187,7 +187,7 @@ func (b *Budget) reserve(n int64) bool {
 	if need := b.used + n - b.taken; need > 0 && b.memory != nil {
 		need = (need + grantSize - 1) / grantSize * grantSize
 		was := b.clock(false) // no decoder runs while it waits
-		waited, ok := b.memory.take(b.net, need, maxWait-b.waited)
+		waited, ok := b.memory.take(b.net, need, b.taken, maxWait-b.waited)
 		b.clock(was)
 		b.waited += waited
 		if !ok {

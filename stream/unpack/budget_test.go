@@ -210,18 +210,18 @@ func (zero) Read(p []byte) (int, error) { return len(p), nil }
 func TestMemory(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		m := NewMemory(100)
-		if _, ok := m.take("a", 101, maxWait); ok {
+		if _, ok := m.take("a", 101, 0, maxWait); ok {
 			t.Error("more than all")
 		}
 		for _, net := range []string{"a", "a", "b"} {
-			if _, ok := m.take(net, 30, maxWait); !ok {
+			if _, ok := m.take(net, 30, 0, maxWait); !ok {
 				t.Fatal("none, though it was free")
 			}
 		}
 		var order []string
 		ask := func(net string, n int64) {
 			go func() {
-				if _, ok := m.take(net, n, maxWait); ok {
+				if _, ok := m.take(net, n, 0, maxWait); ok {
 					order = append(order, net)
 				} else {
 					order = append(order, "not "+net)
@@ -296,12 +296,12 @@ func TestBudgetWaits(t *testing.T) {
 func TestMemoryLimitLowered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory(10)
-		m.take("a", 10, maxWait)
-		go m.take("b", 8, maxWait) // in vain
+		m.take("a", 10, 0, maxWait)
+		go m.take("b", 8, 0, maxWait) // in vain
 		synctest.Wait()
 		got := make(chan bool)
 		go func() {
-			_, ok := m.take("c", 3, maxWait)
+			_, ok := m.take("c", 3, 0, maxWait)
 			got <- ok
 		}()
 		synctest.Wait()

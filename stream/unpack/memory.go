@@ -1,6 +1,7 @@
 package unpack
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,7 +14,8 @@ const maxWait = 10 * time.Second
 
 // Memory limits the memory of all messages together. When it runs short, the
 // network that holds least is served first, so that a flood from one network
-// does not keep others waiting.
+// does not keep others waiting. If messages wait for each other's memory, the
+// one that holds most goes on, and others are refused to make room for it.
 type Memory struct {
 	limit atomic.Int64 // changed under mu
 	mu    sync.Mutex   // guards the fields below
@@ -30,10 +32,12 @@ type share struct {
 
 // A waiter waits for n bytes.
 type waiter struct {
-	net   string
-	n     int64
-	share *share
-	ready chan struct{} // closed when it has them
+	net    string
+	n      int64
+	held   int64 // what its message holds meanwhile
+	share  *share
+	hasWon bool      // others were refused to make room for it
+	ready  chan bool // receives whether it has got the bytes
 }
 
 // NewMemory returns a Memory of limit bytes.
@@ -59,9 +63,9 @@ func (m *Memory) Held() int64 {
 	return m.held
 }
 
-// take takes n bytes for a network, and waits for them no longer than wait. It
+// take takes n bytes for a message that already has held bytes, and waits no longer than wait. It
 // returns the time that it waited, and whether it got the bytes.
-func (m *Memory) take(net string, n int64, wait time.Duration) (time.Duration, bool) {
+func (m *Memory) take(net string, n, held int64, wait time.Duration) (time.Duration, bool) {
 	m.mu.Lock()
 	if n > m.limit.Load() {
 		m.mu.Unlock()
@@ -73,29 +77,29 @@ func (m *Memory) take(net string, n int64, wait time.Duration) (time.Duration, b
 		m.nets[net] = s
 	}
 	s.waiters++
-	w := &waiter{net: net, n: n, share: s, ready: make(chan struct{})}
+	w := &waiter{net: net, n: n, held: held, share: s, ready: make(chan bool, 1)}
 	m.queue = append(m.queue, w)
 	m.serve()
 	m.mu.Unlock()
 
 	select {
-	case <-w.ready:
-		return 0, true
+	case ok := <-w.ready:
+		return 0, ok
 	default:
 	}
 	start := time.Now()
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
 	select {
-	case <-w.ready:
-		return time.Since(start), true
+	case ok := <-w.ready:
+		return time.Since(start), ok
 	case <-timer.C:
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	i := slices.Index(m.queue, w)
 	if i < 0 {
-		return time.Since(start), true // served just after the timer ended
+		return time.Since(start), <-w.ready // answered just after the timer ended
 	}
 	m.dequeue(i)
 	m.forget(net, s)
@@ -137,13 +141,49 @@ func (m *Memory) serve() {
 				least = i // w.n may exceed a limit that was lowered
 			}
 		}
-		if least < 0 || m.queue[least].n > m.limit.Load()-m.held {
+		if least < 0 {
 			return
 		}
-		w := m.queue[least]
+		winner := m.findWinner(m.queue[least])
+		w := cmp.Or(winner, m.queue[least])
+		if w.n > m.limit.Load()-m.held {
+			if w == winner {
+				w.hasWon = true
+				m.refuseRival(w) // its message releases memory, which calls serve again
+			}
+			return
+		}
 		m.held += w.n
 		w.share.held += w.n
-		m.dequeue(least)
-		close(w.ready)
+		m.dequeue(slices.Index(m.queue, w))
+		w.ready <- true
 	}
+}
+
+// findWinner returns the waiter that holds most, if the waiters block each other and the others
+// hold enough for it. Otherwise it returns nil, and next keeps its turn.
+func (m *Memory) findWinner(next *waiter) *waiter {
+	var blocked int64
+	for _, w := range m.queue {
+		blocked += w.held
+	}
+	limit := m.limit.Load()
+	free := limit - m.held
+	// Half of the limit counts as stuck, too, since the rest may belong to slow senders.
+	isStuck := next.n > free && blocked > min(limit-next.n, limit/2)
+	w := slices.MaxFunc(m.queue, func(a, b *waiter) int { return cmp.Compare(a.held, b.held) })
+	if (isStuck || w.hasWon) && w.n <= free+blocked-w.held {
+		return w
+	}
+	return nil
+}
+
+// refuseRival refuses one other waiter that holds memory: the largest of the network that holds most.
+func (m *Memory) refuseRival(winner *waiter) {
+	rivals := slices.DeleteFunc(slices.Clone(m.queue), func(w *waiter) bool { return w == winner || w.held == 0 })
+	w := slices.MaxFunc(rivals, func(a, b *waiter) int {
+		return cmp.Or(cmp.Compare(a.share.held, b.share.held), cmp.Compare(a.held, b.held))
+	})
+	m.dequeue(slices.Index(m.queue, w))
+	w.ready <- false
 }
