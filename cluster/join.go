@@ -75,7 +75,7 @@ func (p *Peer) join(ctx context.Context, g *gossip, port uint16) {
 		if round > 1 || len(g.members()) > 0 { // the pods that were there before report who has been missing for longer
 			listed = time.Now()
 		}
-		p.nodes.expect(g.expected, listed)
+		p.nodes.expect(g.expected, listed, p.listFixed(found, round == 1)...)
 		pause := joinAgain
 		if len(strangers) > 0 || failed || g.basis == noBasis {
 			pause = joinMissing

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"maps"
+	"net/netip"
+	"slices"
 	"time"
 
 	"sluice/internal/cluster/pace"
@@ -17,21 +19,35 @@ func (e expectedPod) isMissing() bool {
 	if e.last == nil {
 		return time.Since(e.listed) >= pace.Rollout
 	}
-	return e.last.address == "" && (e.last.card.state != Draining || e.last.gone() >= pace.Rollout)
+	return e.last.address == "" && len(e.last.streams) == 0 && (e.last.card.state != Draining || e.last.gone() >= pace.Rollout)
 }
 
-// expect replaces the addresses at which there should be members. Those that are new get the time listed.
-func (a *nodes) expect(addresses map[string]bool, listed time.Time) {
+// expect replaces the addresses at which there should be members. Those that are new get the time listed, unless they are fixed.
+func (a *nodes) expect(addresses map[string]bool, listed time.Time, fixed ...string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	maps.DeleteFunc(a.expected, func(address string, e expectedPod) bool {
 		return !addresses[address] && (e.last == nil || e.last.address != address)
 	})
 	for address := range addresses {
-		if _, known := a.expected[address]; !known {
-			a.expected[address] = expectedPod{listed: listed}
+		e, known := a.expected[address]
+		if !known && !slices.Contains(fixed, address) {
+			e.listed = listed
+		}
+		a.expected[address] = e
+	}
+}
+
+// listFixed returns the addresses that no rollout has added: those written in Peers, and at the start also those of
+// names that stand for one host. found is the result of lookUpPeers.
+func (p *Peer) listFixed(found [][]netip.AddrPort, isStart bool) (fixed []string) {
+	for i, all := range found {
+		host, _, _ := splitPeer(p.config.Peers[i], 0) // Check reports an error
+		if _, err := netip.ParseAddr(host); len(all) == 1 && (err == nil || isStart) {
+			fixed = append(fixed, all[0].String())
 		}
 	}
+	return fixed
 }
 
 // Missing returns how many of the expected pods are not members. It leaves out what a rollout explains: for two

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 
@@ -22,12 +23,13 @@ func TestOnlyARolloutExplainsAMissingPod(t *testing.T) {
 		happen     func(*nodes)
 		now, later int
 	}{
-		"absent from the start": {func(a *nodes) { a.expect(listed, time.Time{}) }, 1, 1},
-		"added":                 {func(a *nodes) { a.expect(listed, time.Now()) }, 0, 1},
-		"crashed":               {func(a *nodes) { end(a, Ready) }, 1, 1},
-		"stopped":               {func(a *nodes) { end(a, Draining) }, 0, 1},
-		"scaled down":           {func(a *nodes) { end(a, Draining); a.expect(nil, time.Now()) }, 0, 0},
-		"replaced":              {func(a *nodes) { end(a, Ready); a.setMembers([]member{{name: "next", address: other.address}}) }, 0, 0},
+		"absent from the start":  {func(a *nodes) { a.expect(listed, time.Time{}) }, 1, 1},
+		"added":                  {func(a *nodes) { a.expect(listed, time.Now()) }, 0, 1},
+		"frozen, still a member": {func(a *nodes) { a.join(new(stream), other.name, 0, other.card); end(a, Ready) }, 0, 0},
+		"crashed":                {func(a *nodes) { end(a, Ready) }, 1, 1},
+		"stopped":                {func(a *nodes) { end(a, Draining) }, 0, 1},
+		"scaled down":            {func(a *nodes) { end(a, Draining); a.expect(nil, time.Now()) }, 0, 0},
+		"replaced":               {func(a *nodes) { end(a, Ready); a.setMembers([]member{{name: "next", address: other.address}}) }, 0, 0},
 	} {
 		smtptest.Bubble(t, func(t *testing.T) {
 			p := New(Config{})
@@ -58,4 +60,26 @@ func TestWhoNeedNotAnswer(t *testing.T) {
 	want("after a crash", false)
 	p.nodes.update(s.node, card{state: Draining})
 	want("after a stop", true)
+}
+
+func TestAListedHostIsNeverNew(t *testing.T) {
+	one, two := netip.MustParseAddrPort("127.0.0.2:7946"), netip.MustParseAddrPort("127.0.0.3:7946")
+	for _, c := range []struct {
+		peer    string
+		found   []netip.AddrPort
+		isStart bool
+		missing int
+	}{
+		{"127.0.0.2", []netip.AddrPort{one}, true, 1},
+		{"127.0.0.2:7946", []netip.AddrPort{one}, false, 1},
+		{"host.test", []netip.AddrPort{one}, true, 1},
+		{"moved.test", []netip.AddrPort{one}, false, 0},
+		{"pods.test", []netip.AddrPort{one, two}, true, 0},
+	} {
+		p := New(Config{Peers: []string{c.peer}})
+		p.nodes.expect(map[string]bool{one.String(): true}, time.Now(), p.listFixed([][]netip.AddrPort{c.found}, c.isStart)...)
+		if got := p.Missing(); got != c.missing {
+			t.Errorf("%s: %d pods are missing, want %d", c.peer, got, c.missing)
+		}
+	}
 }
