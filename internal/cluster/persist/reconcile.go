@@ -75,6 +75,7 @@ func (r *Registers) round(ctx context.Context, hurry bool) bool {
 	}
 	done := false
 	if err == nil {
+		r.adoptStamped(entries, registers)
 		behind, ahead := compare(entries, registers, began)
 		r.adopt(ahead, entries, began, hurry)
 		// Pods with a View can wait for a store, which may have newer records.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,7 +14,6 @@ import (
 	"time"
 
 	"sluice/internal/cluster/journal"
-	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/problem"
 	"sluice/internal/store/sealed"
@@ -136,10 +134,7 @@ func (r *Registers) Save(ctx context.Context, kind byte, writes ...Write) error 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTime)
 	defer cancel()
 	now, memory := time.Now(), r.config.Memory
-	after := int64(0) // another pod's clock may be ahead, and its change not yet read here
-	if b, _ := memory.Get(numbering.KeptRegister, stampKey); len(b) == 8 {
-		after = int64(binary.BigEndian.Uint64(b))
-	}
+	after := readStamp(memory, stampKey)             // another pod's clock may be ahead, and its change not yet read here
 	complete := r.Complete() && r.config.View == nil // Redis may hide a value now, and have it again later
 	var records []record
 	for _, w := range writes {
@@ -159,7 +154,7 @@ func (r *Registers) Save(ctx context.Context, kind byte, writes ...Write) error 
 		r.mu.Unlock()
 		return fmt.Errorf("%w: %w", ErrNotSaved, err)
 	}
-	memory.Put(numbering.KeptRegister, stampKey, binary.BigEndian.AppendUint64(nil, uint64(after)), stampLife)
+	writeStamp(memory, stampKey, after)
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	r.merge(records)

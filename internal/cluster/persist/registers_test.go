@@ -11,13 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/store/sealed"
 	"sluice/internal/testkit/smtptest"
 	"sluice/store/seal"
 )
 
-const testKind = 16
+const testKind = numbering.ListRegister
 
 // A pod is one process with Registers. Its keys are names.
 type pod struct {
