@@ -64,7 +64,7 @@ func (st *storeStatus) reportEmptyStart(r *report) {
 		loss, effect = "it knows no tenant of the API", "mail for tenants of the API is rejected meanwhile"
 	case st.site.HasModel():
 		loss, effect = "it knows of no tenants who have turned the language model off in the console", "the model reads their mail meanwhile"
-	case st.isOldSite:
+	case st.expectsData.Load():
 		loss, effect = "lists, settings and mail that were stored are missing", "mail is judged without those lists and settings meanwhile"
 	default:
 		return
@@ -74,6 +74,13 @@ func (st *storeStatus) reportEmptyStart(r *report) {
 	}
 	r.say(problem.StoreEmpty, "", "That is normal at the first start. Otherwise stop Sluice and mount the disk: "+effect+`. To go on without, run "sluice confirm stores".`,
 		"The stores were empty when Sluice started, so %s", loss)
+}
+
+// noteStart decides whether the stores should have had data. A first store gets it from the older process, or from older
+// pods with another configuration. Pods with the same one have the same stores, so they prove nothing.
+func (st *storeStatus) noteStart(takesOver, isSameConfig bool, k *keeper) {
+	isSupplied := takesOver || !isSameConfig && k != nil && k.inherited.Load()
+	st.expectsData.Store(st.isOldSite && !isSupplied)
 }
 
 // firstStartTime is how long after the last edit of the configuration a start may be the first with its stores: 1 hour.

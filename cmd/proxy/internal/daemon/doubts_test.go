@@ -357,6 +357,16 @@ func TestEmptyStartWarnsUnlessItIsTheFirst(t *testing.T) {
 	s.folder, s.more = t.TempDir(), "shadow: false"
 	s.start(0)
 	s.wantIn("without shadow mode", s.shown(), "were empty", "!Protection is off")
+	k := s.lists.keeper
+	s.stores.noteStart(false, false, k)
+	s.wantIn("started together with another file", s.shown(), "were empty")
+	k.inherited.Store(true)
+	s.stores.noteStart(true, true, k)
+	s.wantIn("after a hand-over", s.shown(), "!were empty")
+	s.stores.noteStart(false, false, k)
+	s.wantIn("beside an older pod without the store", s.shown(), "!were empty")
+	s.stores.noteStart(false, true, k)
+	s.wantIn("beside an older pod with the emptied store", s.shown(), "were empty")
 	s.confirm("stores")
 	s.wantIn("confirmed", s.shown(), "!were empty")
 }

@@ -127,14 +127,6 @@ func (k *keeper) ready() error {
 	return errRestoring
 }
 
-// saveEntry returns nil once a store has a change of a list made by command, or if there are no stores.
-func (k *keeper) saveEntry(key [16]byte, value []byte, life time.Duration) error {
-	if k == nil {
-		return nil
-	}
-	return k.registers.Save(context.Background(), numbering.ListRegister, persist.Write{Key: key, Value: value, Life: life})
-}
-
 // keep stores changes of registers, now if a store works.
 func (k *keeper) keep(ctx context.Context, kind byte, writes ...persist.Write) {
 	if k != nil && k.registers.Save(ctx, kind, writes...) != nil {

@@ -16,6 +16,7 @@ import (
 	"sluice/config"
 	"sluice/console"
 	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/audit"
 	"sluice/internal/ui/remedy"
@@ -272,7 +273,7 @@ func (c *commandLists) addToList(list, entry string, life time.Duration) (warnin
 		return "", fmt.Errorf("an entry lasts from 1s to %s; what is to stay belongs into the configuration", config.FormatDuration(mostListTime))
 	}
 	value := []byte(list + " " + entry)
-	if err := c.keeper.saveEntry(key, value, life); err != nil {
+	if err := c.saveEntry(key, value, life); err != nil {
 		return "", err
 	}
 	if err := c.pod.Save(context.Background(), listRegister, key, value, life); err != nil {
@@ -298,7 +299,7 @@ func (c *commandLists) removeFromList(ctx context.Context, entry string) error {
 	case !listed && !c.keeper.mayHaveEntry(key) && !c.isInForce(key):
 		return errNotListed
 	}
-	if err := c.keeper.saveEntry(key, nil, 0); err != nil {
+	if err := c.saveEntry(key, nil, 0); err != nil {
 		return err
 	}
 	if err := c.pod.Save(context.Background(), listRegister, key, nil, 0); err != nil {
@@ -307,6 +308,17 @@ func (c *commandLists) removeFromList(ctx context.Context, entry string) error {
 	list, _, _ := strings.Cut(string(value), " ")
 	audit.Note(ctx, audit.Change{Kind: cmp.Or(list, "lists"), Name: entry, Before: "yes"})
 	c.renewLists()
+	return nil
+}
+
+// saveEntry returns nil once a store has a change, or if there are no stores.
+func (c *commandLists) saveEntry(key [16]byte, value []byte, life time.Duration) error {
+	if c.keeper != nil {
+		return c.keeper.registers.Save(context.Background(), listRegister, persist.Write{Key: key, Value: value, Life: life})
+	}
+	if !haveSameConfig(c.pod.Members()) { // the others may have got a first store
+		persist.StampEntry(c.pod.Peer, key, value)
+	}
 	return nil
 }
 

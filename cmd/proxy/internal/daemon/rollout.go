@@ -1,11 +1,12 @@
 package daemon
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
-	"sluice/console"
+	"sluice/cluster"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/problem"
 )
@@ -17,14 +18,36 @@ const notReadyText = "Sluice is not ready: "
 func (r *report) dropRolloutProblems(now time.Time) {
 	r.Problems = slices.DeleteFunc(r.Problems, func(p problem.Problem) bool {
 		if why, is := strings.CutPrefix(p.What, notReadyText); is {
-			return !strings.HasPrefix(why, "starting") || now.Sub(r.Began) < pace.Rollout
+			if strings.HasPrefix(why, "starting") {
+				p.Since = r.Began // no timer dates problems before a pod serves
+			}
+			return now.Sub(cmp.Or(p.Since, now)) < pace.Rollout
 		}
 		return p.Code == problem.PodMissing && !r.KnowsRollouts
 	})
 }
 
-// isRollingOut reports whether a pod has just started beside older ones.
-func isRollingOut(pods []console.Pod, now time.Time) bool {
-	isNew := func(p console.Pod) bool { return now.Sub(p.Since) < pace.Rollout }
-	return slices.ContainsFunc(pods, isNew) && slices.ContainsFunc(pods, func(p console.Pod) bool { return !isNew(p) })
+// A readiness says how a pod's start has ended.
+type readiness struct {
+	Time       time.Time
+	SameConfig bool // all pods had the same configuration then, so this start explains no difference
+}
+
+func haveSameConfig(members []cluster.Member) bool {
+	return !slices.ContainsFunc(members[1:], func(m cluster.Member) bool { return !m.SameConfig(members[0]) })
+}
+
+// isRollingOut reports whether a pod has just brought another configuration to pods that were serving already.
+func isRollingOut(reports []*report, now time.Time) bool {
+	return slices.ContainsFunc(reports, func(r *report) bool {
+		isNew := now.Sub(r.Began) < pace.Rollout && (r.Ready == nil || !r.Ready.SameConfig)
+		return isNew && slices.ContainsFunc(reports, func(other *report) bool { return other.wasReadyBefore(r.Began) })
+	})
+}
+
+func (r *report) wasReadyBefore(t time.Time) bool {
+	if !r.KnowsRollouts { // it does not say when it became ready
+		return !r.Began.IsZero() && r.Began.Before(t)
+	}
+	return r.Ready != nil && r.Ready.Time.Before(t)
 }

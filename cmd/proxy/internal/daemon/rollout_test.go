@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"sluice/console"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/problem"
 )
@@ -31,8 +30,35 @@ func TestRolloutIsNoProblem(t *testing.T) {
 			t.Errorf("%s: %v is left", c.what, c.Problems)
 		}
 	}
-	pods := []console.Pod{{Since: earlier}, {Since: now}}
-	if !isRollingOut(pods, now) || isRollingOut(pods, now.Add(pace.Rollout)) || isRollingOut(pods[1:], now) {
-		t.Error("only a new pod beside an old one is a rollout")
+	for since, left := range map[time.Time]int{now: 0, earlier: 1} {
+		r := report{Began: earlier, Problems: []problem.Problem{{What: notReadyText + "stopping", Since: since}}}
+		if r.dropRolloutProblems(now); len(r.Problems) != left {
+			t.Errorf("stopping for %v: %v is left", now.Sub(since), r.Problems)
+		}
+	}
+}
+
+func TestOnlyARolloutExplainsAnotherConfig(t *testing.T) {
+	now := time.Now()
+	started := func(seconds time.Duration, isSame bool) *report {
+		began := now.Add(-seconds * time.Second)
+		return &report{Began: began, KnowsRollouts: true, Ready: &readiness{began.Add(2 * time.Second), isSame}}
+	}
+	for name, c := range map[string]struct {
+		pods []*report
+		want bool
+	}{
+		"beside an old pod":  {[]*report{started(900, true), started(5, false)}, true},
+		"beside a young pod": {[]*report{started(20, true), started(5, false)}, true},
+		"beside 0.8.0":       {[]*report{{Began: now.Add(-time.Minute)}, started(5, false)}, true},
+		"still starting":     {[]*report{started(20, true), {Began: now, KnowsRollouts: true}}, true},
+		"stalled":            {[]*report{started(900, true), started(120, false)}, false},
+		"started together":   {[]*report{started(6, false), started(5, false)}, false},
+		"reloaded":           {[]*report{started(900, true), started(5, true)}, false},
+		"without a report":   {[]*report{{}, started(5, false)}, false},
+	} {
+		if isRollingOut(c.pods, now) != c.want {
+			t.Errorf("%s: want %v", name, c.want)
+		}
 	}
 }

@@ -101,6 +101,9 @@ func (p *Proxy) announce() {
 	p.log.Info("ready; "+p.shelving.promise(),
 		"version", p.options.Version, "config", p.site.Config().Hash)
 	p.console.announceConsole()
+	isSame := haveSameConfig(p.pod.Members())
+	p.status.ready.Store(&readiness{Time: time.Now(), SameConfig: isSame})
+	p.stores.noteStart(p.from.TakesOver(), isSame, p.lists.keeper)
 	p.unready.Store(nil)
 	if err := p.from.Confirm(); err != nil {
 		p.log.Warn("the older process did not hear that this one is ready", "error", err)

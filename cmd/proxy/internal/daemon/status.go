@@ -35,6 +35,7 @@ type report struct {
 	Mail     *lasthour.Sum `json:",omitempty"` // nil from pods up to 0.7.0
 	// KnowsRollouts is false from pods up to 0.8.0, which take a pod that has left in order for missing.
 	KnowsRollouts bool
+	Ready         *readiness `json:",omitempty"` // nil during the start, and from pods up to 0.8.0
 
 	isTimed bool // the timer has asked, so nobody waits for it, and what works is not tested
 }
@@ -52,7 +53,7 @@ func (r *report) waitFor(person time.Duration) time.Duration {
 
 // report fills in the report of this pod.
 func (p *Proxy) report(ctx context.Context, r *report) {
-	r.Began, r.KnowsRollouts = p.began, true
+	r.Began, r.Ready, r.KnowsRollouts = p.began, p.status.ready.Load(), true
 	r.LastHour, r.Minute = p.recorder.traffic.CountMessages(time.Now())
 	r.Mail = new(p.recorder.traffic.Sum(p.began, time.Now()))
 	if why := p.unready.Load(); why != nil {
@@ -94,7 +95,8 @@ type statusPage struct {
 	mu   sync.Mutex        // guards last
 	last []problem.Problem // never changed, only replaced
 
-	kept atomic.Pointer[report] // the last that was collected
+	kept  atomic.Pointer[report] // the last that was collected
+	ready atomic.Pointer[readiness]
 }
 
 func newStatusPage(fill func(context.Context, *report), here *site.Site, pod *pod, learner *learning.Learner) *statusPage {
@@ -115,7 +117,7 @@ func (s *statusPage) collect(ctx context.Context, r report) report {
 	if n := s.pod.Missing(); n > 0 {
 		r.say(problem.PodMissing, "", missingPodsRemedy(s.site.Config()), "Only %d of %d pods are running", len(members), len(members)+n)
 	}
-	if slices.ContainsFunc(members[1:], func(m cluster.Member) bool { return !m.SameConfig(members[0]) }) {
+	if !haveSameConfig(members) {
 		r.say(problem.ConfigDiffers, "", `"sluice cluster status" shows which differ. Give them the same file and reload.`, "Not all pods have the same configuration")
 	}
 	r.Problems = problem.Merge(r.Problems)
@@ -170,6 +172,7 @@ func (s *statusPage) gather(ctx context.Context, body []byte) console.Status {
 	members := s.pod.Members()
 	all := console.Status{Problems: []console.Problem{}, Pods: []console.Pod{}, Servers: []console.Peer{}, Engines: []console.Peer{}, Stores: []console.Peer{}}
 	var found []problem.Problem
+	var reports []*report
 	var mail lasthour.Sum
 	isIncomplete := false
 	add := func(m cluster.Member, r *report) {
@@ -191,6 +194,7 @@ func (s *statusPage) gather(ctx context.Context, body []byte) console.Status {
 			all.Pods = append(all.Pods, pod)
 			return
 		}
+		reports = append(reports, r)
 		pod.Since, pod.PerMinute = r.Began, r.Minute
 		all.Pods = append(all.Pods, pod)
 		all.LastHour += r.LastHour
@@ -221,7 +225,7 @@ func (s *statusPage) gather(ctx context.Context, body []byte) console.Status {
 		add(m, &r)
 	}
 	for i := range found {
-		if found[i].Code == problem.ConfigDiffers && isRollingOut(all.Pods, time.Now()) {
+		if found[i].Code == problem.ConfigDiffers && isRollingOut(reports, time.Now()) {
 			found[i].Severity = problem.Advice
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"sluice/cmd/proxy/internal/assemble"
@@ -62,10 +63,12 @@ type storeStatus struct {
 	*storage
 	site     *site.Site
 	shelving *shelving
+
+	expectsData atomic.Bool // see noteStart
 }
 
 func watchStores(stores *storage, here *site.Site, shelving *shelving) (*storeStatus, service) {
-	st := &storeStatus{stores, here, shelving}
+	st := &storeStatus{storage: stores, site: here, shelving: shelving}
 	return st, service{
 		run: func(ctx context.Context) {
 			var running sync.WaitGroup
