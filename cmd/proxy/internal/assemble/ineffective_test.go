@@ -204,8 +204,8 @@ func TestIneffectiveSettingsAreListed(t *testing.T) {
 	for _, c := range []struct{ yaml, wrong, right, want string }{
 		{"contact: …\nmailboxes: {info@y.test: {block: [a.test]}}", "info@y.test", "it@y.test", "mailboxes[info@y.test].block: every sender"},
 		{"mailboxes: {postmaster@y.test: {thresholds: {reject: …}}}", "9", "0", "mailboxes[postmaster@y.test].thresholds: every sender"},
-		{"  - {domains: [x.test], mx: true, soft: …}\nsoft: true", "false", "true", "routes[3].soft: the mode is on"},
-		{"  - {domains: [x.test], mx: true, soft: …}\ndomain_settings: {x.test: {soft: false}}", "true", "false", "domain_settings[x.test].soft: the mode is on"},
+		{"  - {domains: [x.test], mx: true, soft: …}\nsoft: true", "false", "true", "routes[3].soft: a level above, or the route"},
+		{"  - {domains: [x.test], mx: true, soft: …}\ndomain_settings: {x.test: {soft: false}}", "true", "false", "domain_settings[x.test].soft: a level above, or the route"},
 		{"reports: {traps: ['…']}", "*@z.test", "trap@z.test", "reports.traps[0]: a star"},
 		{"aliases: {'…': ann@y.test}", "sales*@y.test", "sales@y.test", "aliases[sales*@y.test]: a star"},
 		{"domain_settings: {y.test: {greylist: {delay: 1m}}}\nmailboxes: {…: {greylist: all}}", "a@z.test", "a@y.test", "domain_settings[y.test].greylist.delay: has no effect"},
