@@ -71,9 +71,31 @@ func TestHonestLookAlikesAreNoLures(t *testing.T) {
 		{"Blockchain Center <events@college.test>", "Lecture", "On Monday our guest explains Bitcoin and staking." + linkTo("college.test")},
 		{"Router Shop <news@trade.test>", "New firmware", "The firmware is out. Claim your free cable with any order." + linkTo("trade.test")},
 		{"Lost Property <desk@rail.test>", "Found", "We have your wallet. Please confirm your identity to claim it." + linkTo("rail.test")},
+		// Letters with a number.
+		{"Bay Computers <baycomputers@gmail.com>", "Your order", "Thank you for your order: Dell laptop with McAfee, one year. Total $849.00. Pick it up from Monday.\nBay Computers, (415) 555-0122"},
+		{"Pine Cabins <pinecabins@gmail.com>", "Booking receipt", "We have charged $450.00 to your PayPal account for three nights. For changes, call 828-555-0133.\nPine Cabins"},
+		{"Sam Norton <samnorton@gmail.com>", "Receipt", "Thanks for your payment of $320.00. Your boiler plan has been renewed.\nSam Norton, (617) 555-0101"},
+		{"Eva Ruiz <eva@lrc1902.test>", "Membership", "Your membership has been renewed: $120.00. See you on the water!\nLake Rowing Club, 12 Norton Street, (312) 555-0187"},
+		{"Lee Wu <lee@brightmsp.test>", "Your phone", "Hi Ann, your new device is ready. Please bring your Apple ID password.\nLee\n(212) 555-0144"},
+		{"Mary Lund <marylund@gmail.com>", "Fwd: Your receipt", "For the books.\n\n---------- Forwarded message ---------\nFrom: Norton <noreply@norton.com>\n\nYour Norton 360 plan has been renewed for $119.99. Manage it at https://my.norton.com/account or call 1-855-815-2726."},
+		// Notices and talk with one outside link.
+		{"Billing Team <billing@plannerly.test>", "Payment failed", "We could not take the payment for your subscription." + linkTo("app.plannerly.io")},
+		{"Support <support@gettaskly.test>", "Welcome to Taskly", "Please verify your account to start using Taskly." + linkTo("u1.ct.sendgrid.net")},
+		{"Membership Team <info@otc1920.test>", "Oak Tennis Club", "Your membership has expired. You can renew online. Oak Tennis Club" + linkTo("clubspark.test")},
+		{"IT Helpdesk <helpdesk@uwx.test>", "Password", "Your password will expire in 14 days. University of Wessex" + linkTo("passwordreset.microsoftonline.com")},
+		{"Elm Primary School <office@district47.test>", "Lunch", "Your lunch payment was declined. Elm Primary School" + linkTo("myschoolbucks.test")},
+		{"Chase <cm1987@gmail.com>", "That article", "Here is the bitcoin piece from lunch." + linkTo("www.economist.com")},
+		{"Chase <chase@millerlaw.test>", "That article", "Here is the bitcoin piece from lunch: https://www.economist.com/a/b"},
+		{"Blockchain Center <events@uwx.test>", "Seminar" + canLeave, "Our seminar on Ethereum is on Tuesday." + linkTo("eventbrite.com")},
+		{"Fintech Society <committee@uwxunion.test>", "Talk", "Our talk on blockchain is on Tuesday. Claim your free ticket." + linkTo("eventbrite.com")},
+		{"Robert Miller <bob@acmefreight.test>", "Shipment", "Ann, the shipment is on hold at customs. Bob" + linkTo("www.dhl.com")},
+		{"Outlook <no-reply@contosoit.test>", "Quota", "Your mailbox is full." + linkTo("support.microsoft.com")},
+		{"Milk Road <hello@mediahaus.test>", "This week" + canLeave, "Bitcoin rose. The Jupiter airdrop is live." + linkTo("paper.test")},
+		{"Robert Miller <bob@acmefreight.test>", "Shipment", "The shipment is on hold at customs." + linkTo("carrier.test")},
+		{"Chase <chase@gym.test>", "Your card", paymentLure + linkTo("gym.test")},
 	} {
 		header := s.send(l.compose())
-		if header == "" || strings.Contains(header, "text.false_name") || strings.Contains(header, "text.stock") {
+		if header == "" || strings.Contains(header, "text.false_n") || strings.Contains(header, "text.stock") {
 			t.Errorf("%s, %q: %s", l.from, l.subject, findingsField.FindString(header))
 		}
 	}
@@ -86,6 +108,7 @@ func TestLuresAreTagged(t *testing.T) {
 		{"Ledger <news@tilecraft.test>", "Firmware notice", walletLure + own},
 		{"Kraken <news@tilecraft.test>", "Re: Firmware notice\nIn-Reply-To: <0@x.test>", walletLure + own},
 		{"Ledger via Tilecraft <news@tilecraft.test>", "Firmware notice\nReply-To: a@b.test" + canLeave, walletLure + own},
+		{"MetaMask App <news@maple.test>", "Firmware notice" + canLeave, walletLure + other},
 		{"Vaultix <news@tilecraft.test>", "Firmware notice", walletLure + own},
 		{"Moonfox Labs <news@tilecraft.test>", "Season two", "The airdrop is open. Claim your share before Sunday." + other},
 		{"Norton <info@tilecraft.test>", "Your plan", paymentLure + other},
@@ -111,7 +134,7 @@ func TestLuresAreTagged(t *testing.T) {
 }
 
 func TestLuresCauseNoRejection(t *testing.T) {
-	s := startEverydaySite(t, "rules: {auth.author: {score: 12}, reputation.bad: {off: true}}\n")
+	s := startEverydaySite(t, "rules: {auth.author: {score: 12}, text.stock: {action: reject}, text.callback: {action: reject}, reputation.bad: {off: true}}\n")
 	first := strangersLetter{"<a@z.test>", "Lunch", "At noon?"}.compose()
 	first.Proof = everyday.Unproven
 	s.send(first) // send needs a delivered message
@@ -121,6 +144,16 @@ func TestLuresCauseNoRejection(t *testing.T) {
 	} {
 		if s.send(l.compose()) == "" {
 			t.Errorf("%s is rejected", l.from)
+		}
+	}
+}
+
+func TestLuresEarnNoBadReputation(t *testing.T) {
+	s := startEverydaySite(t, "")
+	for i := range 6 {
+		header := s.send(strangersLetter{"Dana Holt <dana@tilecraft.test>", fmt.Sprint("Receipt ", i), renewalLure}.compose())
+		if !strings.Contains(header, taggedMark) || strings.Contains(header, "reputation.bad") {
+			t.Fatalf("letter %d: %s", i, findingsField.FindString(header))
 		}
 	}
 }

@@ -65,23 +65,26 @@ func (m *message) classifyName() ([]string, traits.NameKind) {
 		name = name[:at[0]]
 	}
 	if len(name) > 0 && fitsDomain(name, m.domain) && m.brandInName == "" || m.sites.IsBrand(m.domain) || m.isBounce() {
-		return nil, traits.FittingName
+		return sites.Words(string(name)), traits.FittingName
 	}
 	if !ascii(name) {
 		name = lookalike.InASCII(name)
 	}
 	words := sites.Words(string(name))
 	mayBePerson := m.fromIs(sites.Mailbox) || len(words) > 1 && !slices.ContainsFunc(words, traits.IsRole)
-	kind := traits.ClassifyWords(words)
+	kind, local := traits.ClassifyWords(words), strings.ToLower(string(m.from.Local))
+	isOwnWord := func(word string) bool { return !traits.IsRole(word) && !strings.Contains(m.brandInName, word) }
 	switch {
-	case m.brandInName != "" && (kind == traits.BrandName || !fitsDomain(name, m.domain)):
+	case m.brandInName != "" && (!slices.ContainsFunc(words, isOwnWord) || !fitsDomain(name, m.domain)):
 		kind = traits.BrandName
 	case len(name) == 0:
 		kind = traits.PersonalName
+	case len(words) == 1 && traits.IsNamesake(words[0]) && strings.Contains(local, words[0]):
+		kind = traits.ForeignName // perhaps a person, but phishing can choose that address too
 	case kind != traits.ForeignName:
 	case m.brandInName != "", m.repliesElsewhere() && fitsDomain(name, strings.ToLower(string(m.replyTo.Domain))):
-		return nil, traits.FittingName // a dealer who adds his own name, or the customer of a service
-	case m.isPersonal(), at != nil && m.isPosted(), mayBePerson && fitsLabel(name, strings.ToLower(string(m.from.Local))):
+		kind = traits.FittingName // a dealer who adds his own name, or the customer of a service
+	case m.isPersonal(), at != nil && m.isPosted(), mayBePerson && (fitsLabel(name, local) || traits.IsNickname(local)):
 		kind = traits.PersonalName
 	}
 	return words, kind

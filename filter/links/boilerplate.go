@@ -3,6 +3,7 @@ package links
 import (
 	"bytes"
 
+	"sluice/filter/internal/phrases"
 	sums "sluice/filter/internal/traits"
 	"sluice/internal/mail/boilerplate"
 )
@@ -44,7 +45,7 @@ func (f *largeFiles) add(domain string, href, text []byte) {
 // countFiles counts those anchors like any other, unless the author writes openly and urges nothing.
 func (s *scanner) countFiles(p sums.Proof) {
 	t := &s.traits
-	if s.files.named && !t.sum.Urges && t.writesOpenly(p) {
+	if s.files.named && !t.sum.Urges && !t.wording.Cues.Has(phrases.Unlock) && t.writesOpenly(p) {
 		return
 	}
 	for _, a := range s.files.anchors {

@@ -57,6 +57,9 @@ func TestSignatureLinks(t *testing.T) {
 	site := link("www.lund.test/", "My website")
 	for _, c := range []struct{ text, links, want string }{
 		{text, site, ""},
+		{text, link("lund-photo.test", "Lund Photography"), ""},
+		{text, link("wa.me/4670555", "+46 70 555"), ""},
+		{text, link("instagram.com/kim.lund", "@kim.lund"), ""},
 		{text, site + link("de.linkedin.com/in/kim-lund/", "LinkedIn") + link("wa.me/4670555", "WhatsApp"), ""},
 		{text, link("maps.app.goo.gl/Ab3", "Find us"), ""},
 		{text, link("outlook.office.com/bookwithme/user/1a@lund.test?anonymous&amp;ep=signature", "Book time"), ""},
@@ -73,6 +76,14 @@ func TestSignatureLinks(t *testing.T) {
 		{text, link("login.lund.test/", "My website"), lone},
 		{text, link("www.linkedin.com/slink?code=a", "LinkedIn"), lone},
 		{text, link("lund.test/doc", "Open") + site, lone},
+		{text, link("wa.me/4670555", "Start now"), lone},
+		{text, link("refnd.test/x7", "Get my refund"), lone},
+		{text, link("pak-et.test/de", "Adresse bestätigen"), lone},
+		{text, link("vm-portal.test/", "Listen to message"), lone},
+		{text, link("lund.test/", "Read document"), lone},
+		{text, link("lund.test/", "Прочитать"), lone},
+		{"Sign in with your email to view it.", link("lund.sharepoint.com/:b:/s/docs/Eab?e=1", "Document.pdf"), lone},
+		{"Sign in with your email to view it.", link("docs.google.com/document/d/1kQ/edit?usp=drive_web", icon+"Open"), lone},
 		{"Your account is on hold.", site, lone},
 		{"Sign in to read the document.", site, lone},
 	} {

@@ -7,6 +7,7 @@ import (
 
 	"sluice/filter/internal/phrases"
 	sums "sluice/filter/internal/traits"
+	"sluice/filter/sites"
 )
 
 // A calm lure has the words of a true notice, and often an authenticated sender. What gives it away is that it does not
@@ -14,6 +15,9 @@ import (
 
 // longestSpelling is how much text is searched for the sender's name: 2,048 letters, a notice with its signature.
 const longestSpelling = 2048
+
+// longestSignature is how much of its end may be a signature: 120 letters, a name with a street and a number.
+const longestSignature = 120
 
 // spell keeps the first ASCII letters, digits and dots of the text, so that "Bright PC" is found for bright-pc.test.
 func (t *traits) spell(text []byte) {
@@ -31,7 +35,11 @@ func spellDomain(domain string) string {
 }
 
 // identifiesWriter reports whether a person speaks in the text, or it names the firm in From other than in an address.
+// At a freemail provider, the firm is what the local part names.
 func (t *traits) identifiesWriter(text *phrases.Reader) bool {
+	if t.sites.Of(t.from)&sites.Mailbox != 0 && t.sum.NameKind == sums.PersonalName && t.isSigned() {
+		return true
+	}
 	_, ending, _ := strings.Cut(t.from, ".")
 	name := spellDomain(t.from)
 	return text.Cues.Has(phrases.Writer) ||
@@ -50,40 +58,52 @@ func (t *traits) leadsToNamed() bool {
 	return strings.Contains(strings.Join(t.sum.Name, ""), spellDomain(target))
 }
 
-// findLures returns the rules that a calm lure breaks.
-func (t *traits) findLures(p sums.Proof, bulk bool) ruleSet {
-	hasLink := t.home || t.sum.LeadsToStranger() || t.sum.Brand != "" && t.hidesAddress()
+// isSigned reports whether the text ends with the name in From. One word does not count, as it may be an unlisted brand.
+func (t *traits) isSigned() bool {
+	end := t.spelling[max(0, len(t.spelling)-longestSignature):]
+	ownWords := slices.DeleteFunc(slices.Clone(t.sum.Name), sums.IsRole)
+	return len(ownWords) > 1 && bytes.Contains(end, []byte(strings.Join(t.sum.Name, "")))
+}
+
+// findLures returns the rules that a calm lure breaks, except where one of those found has given the same points.
+func (t *traits) findLures(p sums.Proof, bulk bool, found ruleSet) (lures ruleSet) {
 	switch {
 	case t.sum.NameKind == sums.FittingName, t.sum.Forwarded, t.leadsToNamed(), t.sum.Invites(p):
-		return 0
-	case t.asksForCall && !t.sum.HasOwnLink(p) && !bulk && !p.KnowsAuthor():
-		return 1<<callback | 1<<stock
-	case t.sum.NameKind == sums.PersonalName, !hasLink:
-		return 0
+	case t.asksForCall && !t.sum.HasOwnLink(p) && !bulk:
+		lures = 1 << falseNotice
+		if found&(1<<callback) == 0 {
+			lures |= 1 << falseName
+		}
+	case t.sum.NameKind != sums.PersonalName && t.clickable > 0:
+		lures = t.findFalseName(p, bulk)
 	}
-	return t.findFalseName(bulk && (t.home || !t.isLetter()))
+	if found&(1<<stock) != 0 {
+		lures &^= 1 << falseNotice
+	}
+	return lures
 }
 
 // findFalseName returns the rules for a lure with a link. The less the name claims, the more the text must show.
-func (t *traits) findFalseName(isNewsletter bool) ruleSet {
-	const weak, strong ruleSet = 1 << falseName, 1<<falseName | 1<<stock
+func (t *traits) findFalseName(p sums.Proof, bulk bool) ruleSet {
+	const weak, strong ruleSet = 1 << falseName, 1<<falseName | 1<<falseNotice
 	cues, kind := t.wording.Cues, t.sum.NameKind
+	home := t.home || t.from != "" && spellDomain(t.sum.OnlyTarget()) == spellDomain(t.from)
 	alarms := cues&(phrases.Trouble|phrases.SignIn) != 0 || t.wording.Points[phrases.Threat] >= 2
-	forAccount := alarms && cues.Has(phrases.Account)
+	forAccount := alarms && cues.Has(phrases.Account) && (home || t.sum.LeadsToStranger() || t.sum.Brand != "" && t.hidesAddress())
 	namesCoins := cues&(phrases.Crypto|phrases.Custody) != 0
 	forCoins := alarms && cues.Has(phrases.Holdings) && namesCoins || cues.Has(phrases.Crypto|phrases.Giveaway)
 	isAnonymous := !t.identifiesWriter(&t.wording)
 	switch {
-	case kind == sums.BrandName && (forCoins || isAnonymous && (forAccount || alarms && namesCoins || cues.Has(phrases.Crypto) && !t.home)):
+	case kind == sums.BrandName && (forCoins || isAnonymous && (forAccount || alarms && namesCoins || cues.Has(phrases.Crypto|phrases.Bonus) && !home)):
 		if t.sum.Brand != "" { // headers.from_brand has given the other half
 			return weak
 		}
 		return strong
-	case isNewsletter, !isAnonymous, kind == sums.RoleName && t.home:
+	case bulk && (home || !t.isLetter()), !isAnonymous, kind == sums.RoleName && home:
 		return 0
-	case forCoins:
+	case forCoins && (!bulk || !p.IsFirm()):
 		return strong
-	case forAccount && !t.home && t.isLetter():
+	case forCoins, forAccount && !home && t.isLetter() && !t.isSigned():
 		return weak
 	}
 	return 0

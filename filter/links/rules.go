@@ -54,6 +54,7 @@ const (
 	borrowedName
 	freePicture
 	falseName
+	falseNotice
 	ruleCount
 	firstTrait = hosted
 )
@@ -106,4 +107,5 @@ var Rules = catalog.Select[filter.Rules]([]string{
 	borrowedName:   "links.borrowed_name",
 	freePicture:    "links.free_picture",
 	falseName:      "text.false_name",
+	falseNotice:    "text.false_notice",
 })

@@ -2,9 +2,11 @@ package links
 
 import (
 	"bytes"
+	"strings"
 
 	"sluice/filter/internal/phrases"
 	sums "sluice/filter/internal/traits"
+	"sluice/filter/sites"
 	"sluice/internal/mail/boilerplate"
 )
 
@@ -18,15 +20,25 @@ func (p *page) maySign(domain string) bool {
 	_, address, _ := bytes.Cut(a.href, []byte("//"))
 	host, path, _ := bytes.Cut(bytes.TrimPrefix(address, []byte("www.")), []byte("/"))
 	isFront := bytes.EqualFold(host, []byte(domain)) && isFrontPage(path) && t.sites.Of(domain) == 0
-	return isFront && !isButton(a.text) || boilerplate.KindOf(a.href) == boilerplate.Signature
+	if boilerplate.KindOf(a.href) != boilerplate.Signature {
+		return isFront && t.isCaption(a.text, domain)
+	}
+	path, _, _ = bytes.Cut(path, []byte("?"))
+	isMap := bytes.HasPrefix(host, []byte("maps.")) || bytes.HasPrefix(path, []byte("maps/")) // its text is any street
+	return isMap || t.isCaption(a.text, domain) || strings.Contains(joinWords(path), joinWords(a.text))
 }
 
-func isButton(text []byte) bool {
+// isCaption reports whether the text of a link only says what is there: it names the site, the writer or a kind of page.
+func (t *traits) isCaption(text []byte, domain string) bool {
 	var words phrases.Reader
 	words.Write(text)
 	words.Break()
-	return words.Cues.Has(phrases.Button)
+	shown, site := joinWords(text), spellDomain(domain)
+	return words.Cues.Has(phrases.Caption) || shown == "" || shown == site || shown == strings.Join(t.sum.Name, "") ||
+		len(site) > 3 && strings.Contains(shown, site) || bytes.Contains(bytes.ToLower(text), []byte(domain))
 }
+
+func joinWords(text []byte) string { return strings.Join(sites.Words(string(text)), "") }
 
 // isFrontPage reports whether a path has at most a language.
 func isFrontPage(path []byte) bool { return len(bytes.TrimRight(path, "/")) <= len("en") }
@@ -34,7 +46,7 @@ func isFrontPage(path []byte) bool { return len(bytes.TrimRight(path, "/")) <= l
 // spareSignature forgets the anchors of a calm letter whose author writes openly, if all may be his signature's.
 func (t *traits) spareSignature(p sums.Proof) {
 	cues := t.wording.Cues
-	urges := t.sum.Urges || cues.Has(phrases.Prompt) || cues.Has(phrases.Account|phrases.Trouble)
+	urges := t.sum.Urges || cues&(phrases.Prompt|phrases.Unlock) != 0 || cues.Has(phrases.Account|phrases.Trouble)
 	if !t.beyondSignature && t.blank.href == "" && !urges && !t.sum.Misleads && t.writesOpenly(p) {
 		t.anchors, t.secure, t.targets, t.ownLinks = 0, false, [fewLinks]string{}, ownLinks{}
 	}

@@ -51,22 +51,22 @@ func (t *traits) isLetter() bool { return t.clickable <= fewLinks }
 type ruleSet uint64
 
 // wordRules are the rules about words. Of those with one cause, the gravest comes first.
-var wordRules = []int{fortune, extortion, scam, sales, callback, lure, threat, pitch, wallet, stock, opener, optOut, survey, falseName}
+var wordRules = []int{fortune, extortion, scam, sales, callback, lure, threat, pitch, wallet, stock, opener, optOut, survey, falseName, falseNotice}
 
 // ofSpam are the rules whose words honest letters hardly have.
-const ofSpam ruleSet = 1<<scam | 1<<fortune | 1<<extortion | 1<<wallet | 1<<stock | 1<<optOut | 1<<lure | 1<<falseName
+const ofSpam ruleSet = 1<<scam | 1<<fortune | 1<<extortion | 1<<wallet | 1<<stock | 1<<optOut | 1<<lure | 1<<falseName | 1<<falseNotice
 
 // judgeWording publishes the traits of the words that the message shows. It returns the points for phrases that honest
 // mail has too, which the starter model must not give again.
 func (s *scanner) judgeWording(p sums.Proof) (phrased float64) {
 	t, excuses := &s.traits, s.traits.findExcuses(p)
 	found, honest := t.findWording(p, excuses&tally.Bulk != 0), t.wording.Points[phrases.Scam] == 0
-	lures := t.findLures(p, excuses&tally.Bulk != 0)
+	lures := t.findLures(p, excuses&tally.Bulk != 0, found)
 	var sieve tally.Sieve
 	for _, r := range wordRules {
 		if (found|lures)&(1<<r) != 0 {
 			f := Rules[r].Finding(nil)
-			if found&(1<<r) == 0 { // honest mail can look just like a calm lure, and must not bounce
+			if lures&(1<<r) != 0 { // honest mail can look just like a calm lure, and must not bounce
 				f.Leeway = f.Score
 			}
 			s.ch.Publish(f)

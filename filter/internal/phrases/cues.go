@@ -2,7 +2,7 @@ package phrases
 
 // Cues are a set of things that a text speaks of. Honest mail has each of them, so they give no points. A phrase may
 // have several, beside its Kind.
-type Cues uint16
+type Cues uint32
 
 // The cues.
 const (
@@ -10,22 +10,25 @@ const (
 	Trouble                   // it has failed, is in danger, or must be confirmed
 	SignIn                    // somebody else may have used it
 	Prompt                    // the reader is told to click or to sign in
-	Button                    // as the text of a link, it calls for an action
+	Unlock                    // he must sign in to see a document
+	Caption                   // as the text of a link, it names a kind of page
 	Crypto                    // crypto money
 	Custody                   // words of crypto money that have other uses too
 	Holdings                  // the reader's own crypto money
 	Giveaway                  // there is some to claim
+	Bonus                     // something is given for free
 	Imitated                  // a company in whose name people are asked to call
 	Goods                     // what such a company bills for
 	Paid                      // the money is taken without the reader's doing
-	Writer                    // a person speaks of himself
+	Writer                    // a person speaks of himself, or forwards the text
 	Hundreds                  // a sum with three digits; no phrase has this cue or the next
 	Dialable                  // digits in the groups of a North American telephone number
 )
 
 var cueByName = map[string]Cues{
 	"account": Account, "trouble": Trouble, "sign_in": SignIn, "prompt": Prompt, "crypto": Crypto, "holdings": Holdings,
-	"giveaway": Giveaway, "imitated": Imitated, "goods": Goods, "paid": Paid, "writer": Writer, "custody": Custody, "button": Button,
+	"giveaway": Giveaway, "imitated": Imitated, "goods": Goods, "paid": Paid, "writer": Writer, "custody": Custody,
+	"caption": Caption, "unlock": Unlock, "bonus": Bonus,
 }
 
 // Has reports whether c has all of some cues.

@@ -77,8 +77,11 @@ func (s *Sum) IsRelayedNotice(p Proof) bool {
 func (s *Sum) StaysHome(p Proof) bool {
 	w := &s.ways
 	return p.IsFirm() && len(w.others) <= mostSites &&
-		!slices.ContainsFunc(w.others, func(l Link) bool { return !s.isCounted(l, p) && (!w.sites.IsBrand(l.Host) || w.sites.Of(l.Host) != 0) })
+		!slices.ContainsFunc(w.others, func(l Link) bool { return !s.isCounted(l, p) && !w.isCompany(l) })
 }
+
+// isCompany reports whether a link leads to a known company's own pages.
+func (w *ways) isCompany(l Link) bool { return w.sites.IsBrand(l.Host) && w.sites.Of(l.Host) == 0 }
 
 // isCounted reports whether a link is the author's own, which the service that sends his mail has replaced in order to
 // count clicks. The service must authenticate the message too, or get its bounces. Who goes by another's name is not

@@ -45,9 +45,9 @@ func ClassifyWords(words []string) NameKind {
 	switch {
 	case count["press"] > 0:
 		return FittingName
-	case count[""] > 0:
+	case count[""]+count["nickname"] > 0:
 		return ForeignName
-	case count["brand"] > 0:
+	case count["brand"]+count["namesake"] > 0:
 		return BrandName
 	}
 	return RoleName
@@ -56,7 +56,16 @@ func ClassifyWords(words []string) NameKind {
 // IsRole reports whether a word of a name is that of a department.
 func IsRole(word string) bool { return listByWord[word] == "role" }
 
-// LeadsToStranger reports whether a link leads to a site that is neither the sender's, the reader's nor a billing service.
+// IsNickname reports whether a word is the short form of a given name, such as Bob.
+func IsNickname(word string) bool { return listByWord[word] == "nickname" }
+
+// IsNamesake reports whether a word is the name of both a company and people, such as Chase.
+func IsNamesake(word string) bool { return listByWord[word] == "namesake" }
+
+// LeadsToStranger reports whether a link leads to a site that is neither the sender's, the reader's, a known
+// company's nor a billing service.
 func (s *Sum) LeadsToStranger() bool {
-	return slices.ContainsFunc(s.ways.others, func(l Link) bool { return !l.Decoy && listByWord[l.Domain] != "billing" })
+	return slices.ContainsFunc(s.ways.others, func(l Link) bool {
+		return !l.Decoy && listByWord[l.Domain] != "billing" && !s.ways.isCompany(l)
+	})
 }

@@ -24,7 +24,7 @@ type Sum struct {
 	Brand       string   // by whose name the message goes, though it is not from there
 	ClaimsOwn   bool     // likewise, by that of the recipient's domain
 	ClaimsReply bool     // the subject begins with Re:, but no field names an earlier message or a list
-	Name        []string // the words of the name in From, in lower case, unless it fits
+	Name        []string // the words of the name in From, in lower case
 	NameKind    NameKind
 	// Forwarded reports that From is a forwarder's, and that all links lead to the author whom it names. Package headers
 	// sets it when the message has ended; only scanners may use it.

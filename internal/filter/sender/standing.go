@@ -254,7 +254,17 @@ func bySettings(o *filter.Outcome) bool {
 	if p, _ := Placed.LastOfOutcome(*o); disliked || p.Standing == Reported || p.IsDemoted() {
 		return o.Threshold > 0 && unreportedScore(o, disliked) < leastBad // reports may have lifted it to a higher threshold
 	}
-	return o.Threshold > 0 && ownScore(o) < max(o.Threshold, leastBad)
+	return o.Threshold > 0 && (ownScore(o) < max(o.Threshold, leastBad) || ownScore(o)-sumWordingLeeway(o) < leastBad)
+}
+
+// sumWordingLeeway returns the points for wording that must not cause a rejection, as they would by way of a bad reputation.
+func sumWordingLeeway(o *filter.Outcome) (sum float64) {
+	for _, f := range o.Findings {
+		if isOwn(f) && catalog.Find(f.Rule).IsIn(catalog.Links) {
+			sum += f.Leeway
+		}
+	}
+	return sum
 }
 
 // unreportedScore is ownScore without what follows from reports or an operator's rules. Mail that is bad without them
