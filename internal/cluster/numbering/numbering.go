@@ -16,7 +16,7 @@ const (
 
 	ListRegister = 16 // cmd/proxy: an entry made by "sluice list"
 	VoteRegister = 17 // reports: a vote on a campaign, or the record of a report
-	KeptRegister = 18 // internal/cluster/persist: the latest stamp, and marks that show whether Redis was emptied
+	KeptRegister = 18 // internal/cluster/persist: the latest stamps, and marks that show whether Redis was emptied
 
 	PolicyRegister  = 40 // internal/outgoing/mtasts: a domain's MTA-STS policy
 	UsedKeyRegister = 41 // cmd/proxy: that a DKIM key has signed mail without its record
