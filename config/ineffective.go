@@ -41,7 +41,9 @@ func (l *File) checkLevels() {
 // A reviewedFile implements ineffective.File.
 type reviewedFile struct{ *File }
 
-func (l reviewedFile) IsSet(path string) bool { return l.isSet(path) }
+func (l reviewedFile) IsSet(prefix, key string) bool {
+	return l.isSet(strings.TrimSuffix(prefix+key, "."))
+}
 
 func (l reviewedFile) FindLevel(owner string) (level *policy.Level, prefix string) {
 	level, source := l.Policy.Own(owner)
@@ -78,7 +80,7 @@ func (l reviewedFile) ListOthers(inForce *policy.Snapshot) []ineffective.Setting
 	found := decoder{ineffective: slices.Clone(l.ineffective)}
 	for i := range l.Routes {
 		r := &l.Routes[i]
-		for _, owner := range []string{policy.Everybody, policy.TenantOwner + r.Tenant} {
+		for _, owner := range [...]string{policy.Everybody, policy.TenantOwner + r.Tenant} {
 			above, _ := inForce.Own(owner)
 			if above == nil {
 				continue

@@ -38,7 +38,7 @@ type File interface {
 	// FindLevel returns what the file has for an owner, or nil, and the prefix of its keys' paths.
 	FindLevel(owner string) (level *policy.Level, prefix string)
 	// IsSet reports whether a key is written, with whatever value.
-	IsSet(path string) bool
+	IsSet(prefix, key string) bool
 	// ListOthers returns the entries for its other sections, and for lists of which a policy keeps no text.
 	ListOthers(inForce *policy.Snapshot) []Setting
 }
@@ -162,16 +162,14 @@ func (l *level) add(key, format string, args ...any) *Setting {
 	s := Setting{Owner: l.owner, Key: key, Reason: fmt.Sprintf(format, args...)}
 	isReplaced := slices.ContainsFunc(l.overridden, func(other string) bool { return strings.HasPrefix(key, other) })
 	if !isReplaced && l.isWritten(key) {
-		s.Path = l.pathOf(key)
+		s.Path = strings.TrimSuffix(l.prefix+key, ".")
 	}
 	l.found = append(l.found, s)
 	return &l.found[len(l.found)-1]
 }
 
-func (l *level) pathOf(key string) string { return strings.TrimSuffix(l.prefix+key, ".") }
-
 // isWritten reports whether the file has a key of the level.
-func (l *level) isWritten(key string) bool { return l.written != nil && l.File.IsSet(l.pathOf(key)) }
+func (l *level) isWritten(key string) bool { return l.written != nil && l.File.IsSet(l.prefix, key) }
 
 // mailbox returns the owner as an address, if it is one.
 func (l *level) mailbox() (m policy.Mailbox, ok bool) {

@@ -54,8 +54,8 @@ func (l *level) checkOutgoing() {
 		for i, word := range o.LeakWords {
 			l.checkWord(fmt.Sprintf("outgoing.leak.words[%d]", i), word)
 		}
-	} else if !l.has("outgoing") {
-		return
+	} else if !slices.ContainsFunc(l.above, func(at *policy.Level) bool { return at.Outgoing != nil }) {
+		return // there is no mode to turn off
 	}
 	d := direction{prefix: outgoingPrefix}
 	d.own = d.of(l.own)

@@ -63,7 +63,6 @@ func (p *Proxy) report(ctx context.Context, r *report) {
 		r.say(problem.ConfigInvalid, "", "Run \"sluice check-config\" on the file; the previous configuration stays in use until it is fixed.", "The configuration file has an error")
 	}
 	reportGaps(p.site.Config().Loaded, p.site.Policy(), r)
-	reportIneffective(p.site, p.sockets, r)
 	for _, s := range p.services {
 		if s.problems != nil {
 			r.Problems = append(r.Problems, s.problems()...)
@@ -72,6 +71,7 @@ func (p *Proxy) report(ctx context.Context, r *report) {
 			s.report(ctx, r)
 		}
 	}
+	reportIneffective(p.site, p.sockets, r) // last, so that a long list hides no other advice
 }
 
 // say adds a problem with the severity of its code.
