@@ -83,7 +83,7 @@ func (c *checklist) followShadowKeys(ctx context.Context, inFile []string) {
 		return
 	}
 	members := c.pod.Members()
-	if len(members) < c.pod.Expected() || slices.ContainsFunc(members[1:], func(m cluster.Member) bool { return !m.SameConfig(members[0]) }) {
+	if len(members) < c.pod.Expected() || !haveSameConfig(members) {
 		return
 	}
 	const author = "the configuration file"
