@@ -92,7 +92,7 @@ func signedCorpora(t *testing.T) []string {
 			return err
 		}
 		text, err := os.ReadFile(path)
-		if message, ok := readable(text); ok {
+		if message, ok := readable(text); ok && !hasSecondContentType(message) {
 			messages = append(messages, signed(t, message, len(messages)))
 		}
 		return err
@@ -105,6 +105,13 @@ func signedCorpora(t *testing.T) []string {
 	}
 	t.Logf("%d messages", len(messages))
 	return messages
+}
+
+// hasSecondContentType reports whether signed would leave a Content-Type unsigned. Sluice refuses such a signature
+// on purpose (findAdded), while other verifiers accept it.
+func hasSecondContentType(message string) bool {
+	header, _, _ := strings.Cut(message, "\r\n\r\n")
+	return strings.Count("\n"+strings.ToLower(header), "\ncontent-type:") > 1
 }
 
 // readable returns a message as it would arrive. It returns false if OpenDKIM's test mode cannot
