@@ -43,7 +43,7 @@ type scanCommand struct {
 // Help is printed below the flags.
 func (*scanCommand) Help() string {
 	return "A scan does not use reports, the reputation of senders, or what the running process has learned. " +
-		"For mail that has arrived, use \"sluice explain ID\".\n\n" +
+		"For mail that has arrived, use \"sluice trace ID\".\n\n" +
 		"The exit code is 0 if the message would be delivered or tagged, 3 if diverted or quarantined, 4 if deferred, and 5 if rejected or discarded. " +
 		"With several messages or recipients, the highest code counts. The code is 1 if something could not be read, and 64 for a wrong command line."
 }
