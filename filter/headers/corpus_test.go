@@ -35,7 +35,8 @@ func TestCorpus(t *testing.T) {
 		h, s := ham.share(r.Name), spam.share(r.Name)
 		row := fmt.Sprintf("| `%s` | %.2f %% | %.2f %% |\n", r.Name, h, s)
 		t.Log(row)
-		if !bytes.Contains(readme, []byte(row)) {
+		isListed := bytes.Contains(readme, []byte("| `"+r.Name+"` |")) // a rule without a match needs no row
+		if (isListed || h+s > 0) && !bytes.Contains(readme, []byte(row)) {
 			t.Errorf("README.md does not have this row: %s", row)
 		}
 		if r.Score >= 2 && h >= 1 {
