@@ -86,7 +86,7 @@ func TestWholeConfigurationsInPages(t *testing.T) {
 			}
 		}
 	}
-	if len(found) < 6 || !slices.Contains(found, "install.md") {
+	if len(found) < 6 || !slices.Contains(found, "migrate.md") {
 		t.Errorf("found only those of %v", found)
 	}
 }
