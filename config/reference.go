@@ -94,11 +94,25 @@ func referenceTable(out *strings.Builder, t reflect.Type, path string) {
 		if variable != "" {
 			variable = "`" + variable + "`"
 		}
-		fmt.Fprintf(out, "| `%s` | %s | %s | %s | %s |\n", f.key, typeWords(f.Type, f.Tag), def, variable, f.Tag.Get("doc"))
+		fmt.Fprintf(out, "| `%s` | %s | %s | %s | %s |\n", f.key, typeWords(f.Type, f.Tag), def, variable, describeKey(f, path))
 	}
 	if len(shared) > 0 {
 		fmt.Fprintf(out, "\nAlso, as at the top level: %s.\n", strings.Join(shared, ", "))
 	}
+}
+
+// describeKey returns the meaning of the key f in the section at path, or a link to its own section, which begins with that text.
+func describeKey(f field, path string) string {
+	if inner, innerPath := section(f.Type, join(path, f.key)); inner != nil {
+		return "See " + linkSection(innerPath) + "."
+	}
+	return f.Tag.Get("doc")
+}
+
+// linkSection returns a link to the heading of the section at path.
+func linkSection(path string) string {
+	anchor := strings.NewReplacer(".", "", "[", "", "]", "", `"`, "").Replace(path)
+	return "[`" + path + "`](#" + anchor + ")"
 }
 
 // typeWords says what can be written for a setting.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -27,6 +28,11 @@ const commandsIntroduction = `# Commands
 ` + "`sluice COMMAND --help`" + ` prints the same text for one command. Unless a command says otherwise, it exits with %d if it has
 succeeded, %d if it has failed, and %d for a wrong command line.
 
+The commands that ask the running process take two *admin flags*:
+
+- ` + "`--admin=HOST:PORT`" + `: %s
+- ` + "`--config=FILE`" + `: %s
+
 | command | does |
 |---|---|
 `
@@ -34,7 +40,7 @@ succeeded, %d if it has failed, and %d for a wrong command line.
 // describeCommands returns docs/reference/commands.md.
 func describeCommands() string {
 	var index, sections strings.Builder
-	fmt.Fprintf(&index, commandsIntroduction, exitDone, exitFailed, exitUsage)
+	fmt.Fprintf(&index, commandsIntroduction, exitDone, exitFailed, exitUsage, describeAdminFlag("Admin"), describeAdminFlag("Config"))
 	for _, c := range newParser().Model.Leaves(true) {
 		name := c.Path()
 		fmt.Fprintf(&index, "| [%s](#%s) | %s |\n", name, strings.ReplaceAll(name, " ", "-"), escapeCell(c.Help))
@@ -43,15 +49,20 @@ func describeCommands() string {
 			// Examples are indented by two spaces, and markdown wants four.
 			fmt.Fprintf(&sections, "\n%s\n", strings.ReplaceAll(strings.TrimSpace(c.Detail), "\n  ", "\n    "))
 		}
-		if rows := describeArguments(c); rows != "" {
+		rows, hasAdminFlags := describeArguments(c)
+		if rows != "" {
 			sections.WriteString("\n| argument | meaning |\n|---|---|\n" + rows)
+		}
+		if hasAdminFlags {
+			sections.WriteString("\nIt takes [the admin flags](#commands).\n")
 		}
 	}
 	return index.String() + sections.String()
 }
 
-// describeArguments returns a table's row for each argument and flag of a command, without the flags that all commands have.
-func describeArguments(c *kong.Node) string {
+// describeArguments returns a table's row for each argument and flag of a command, without the flags that all commands have
+// and the admin flags.
+func describeArguments(c *kong.Node) (table string, hasAdminFlags bool) {
 	var rows strings.Builder
 	add := func(form, help string) {
 		fmt.Fprintf(&rows, "| `%s` | %s |\n", strings.ReplaceAll(form, "|", `\|`), escapeCell(help))
@@ -61,12 +72,20 @@ func describeArguments(c *kong.Node) string {
 	}
 	for ; c.Parent != nil; c = c.Parent {
 		for _, f := range c.Flags {
-			if !f.Hidden {
+			if f.Help == describeAdminFlag("Admin") || f.Help == describeAdminFlag("Config") {
+				hasAdminFlags = true
+			} else if !f.Hidden {
 				add(f.String(), f.Help)
 			}
 		}
 	}
-	return rows.String()
+	return rows.String(), hasAdminFlags
+}
+
+// describeAdminFlag returns the help of a field of adminFlags.
+func describeAdminFlag(name string) string {
+	field, _ := reflect.TypeFor[adminFlags]().FieldByName(name)
+	return field.Tag.Get("help")
 }
 
 func escapeCell(text string) string {
