@@ -47,6 +47,7 @@ func (w *world) ail() *ailingSite {
 
 func (s *ailingSite) LatestProblems() []problem.Problem        { return s.ofSite }
 func (s *ailingSite) LastHour() problem.Hour                   { return s.hour }
+func (s *ailingSite) HasVirusScanner() bool                    { return false }
 func (s *ailingSite) HasDelivered() bool                       { return true }
 func (s *ailingSite) ProblemsOf(name string) []problem.Problem { return s.problems[name] }
 func (s *ailingSite) TenantNames() []string                    { return s.names }

@@ -135,9 +135,11 @@ func (c *Counter) Add(e *Event) {
 }
 
 // AddOne counts one of a kind, now.
-func (c *Counter) AddOne(tenant string, k Kind) {
+func (c *Counter) AddOne(tenant string, each ...Kind) {
 	e := Event{Time: c.config.Now(), Tenant: tenant}
-	e.Counts[k] = 1
+	for _, k := range each {
+		e.Counts[k] = 1
+	}
 	c.Add(&e)
 }
 

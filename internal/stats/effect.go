@@ -93,13 +93,20 @@ func (e Effect) formatShare(n int64) string {
 	return fmt.Sprintf("%s of %s messages (%s%%)", FormatNumber(n), FormatNumber(e.Messages), percent)
 }
 
-// Reports returns the sentence about mistakes. It does not say "missed", as a report can also confirm a verdict.
+// Reports returns the sentences about mistakes. It does not say "missed", as a report can also confirm a verdict.
 func (e Effect) Reports() string {
-	spam, ham := e.counts[ReportedSpam], e.counts[ReportedHam]
-	if spam+ham == 0 {
-		return "Users reported no mistakes."
+	n, text := &e.counts, "Users reported no mistakes."
+	if spam, ham := n[ReportedSpam]-n[StaffSpam], n[ReportedHam]-n[StaffHam]; spam+ham > 0 {
+		text = describeReports("Users", spam, ham)
 	}
-	return fmt.Sprintf("Users reported %s as spam, and %s as not spam.", FormatNumber(spam), FormatNumber(ham))
+	if n[StaffSpam]+n[StaffHam] > 0 {
+		text += " " + describeReports("Staff", n[StaffSpam], n[StaffHam])
+	}
+	return text
+}
+
+func describeReports(who string, spam, ham int64) string {
+	return fmt.Sprintf("%s reported %s as spam, and %s as not spam.", who, FormatNumber(spam), FormatNumber(ham))
 }
 
 // A Line is a figure with its name.
@@ -118,7 +125,11 @@ func dropZeros(lines []Line) []Line {
 
 // Kinds returns what the mail of the headline was.
 func (e Effect) Kinds() []Line {
-	lines := []Line{{"Spam", e.Spam, ""}, {"Phishing, fraud", e.Phishing, ""}, {"Malware", e.Malware, ""}, {"Your own rules", e.OwnRules, ""}}
+	var lines []Line
+	for _, name := range []string{"spam", "phishing", "malware", "own_rules"} {
+		kind := KindNames[name]
+		lines = append(lines, Line{KindTitles[kind], e.counts[kind], "kind=" + name})
+	}
 	if e.NoKind <= 0 {
 		return lines
 	}

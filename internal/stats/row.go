@@ -51,6 +51,10 @@ const (
 	StoppedWouldMark
 	StoppedWouldHold
 	StoppedWouldRefuse
+
+	// These are the parts of ReportedSpam and ReportedHam that staff have reported. Releases up to 0.8.0 do not count them.
+	StaffSpam
+	StaffHam
 	kinds
 )
 
@@ -65,6 +69,7 @@ var ruleOfKind = [kinds - placed]string{
 	"llm not spam (only a count)", "llm not spam, undone (only a count)", "greylisted attempts (only a count)",
 	"spam (only a count)", "phishing (only a count)", "malware (only a count)", "own rules (only a count)",
 	"stopped, would be tagged (only a count)", "stopped, would be quarantined (only a count)", "stopped, would be rejected (only a count)",
+	"reported as spam by staff (only a count)", "reported as not spam by staff (only a count)",
 }
 
 // Counts has a number for each Kind.

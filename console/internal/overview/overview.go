@@ -318,3 +318,8 @@ func (v *view) LastHour(o *Overview) []problem.Count {
 	}
 	return hour.Tenants[*o.Tenant].List(o.Typed())
 }
+
+// LacksScanner reports whether a tile is that of malware, at a site without a virus scanner. Its 0 would be a false all-clear.
+func (v *view) LacksScanner(tile stats.Line) bool {
+	return tile.Title == stats.KindTitles[stats.Malware] && !v.pages.site.HasVirusScanner()
+}

@@ -159,6 +159,7 @@ func (plainSite) LatestProblems() []problem.Problem   { return nil }
 func (plainSite) ProblemsOf(string) []problem.Problem { return nil }
 func (plainSite) LastHour() problem.Hour              { return problem.Hour{} }
 func (plainSite) HasDelivered() bool                  { return true }
+func (plainSite) HasVirusScanner() bool               { return true }
 func (plainSite) CountWaiting(string) int             { return 0 }
 func (plainSite) MXState(string) mxwatch.State        { return mxwatch.Unknown }
 

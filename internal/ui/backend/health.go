@@ -16,6 +16,8 @@ type Health interface {
 	LastHour() problem.Hour
 	// HasDelivered reports whether the site is known to have delivered any mail.
 	HasDelivered() bool
+	// HasVirusScanner reports whether the configuration names one.
+	HasVirusScanner() bool
 	// CountWaiting returns how many of a tenant's messages are spooled, once for each recipient.
 	CountWaiting(tenant string) int
 	// MXState says whether a domain's MX records point here.

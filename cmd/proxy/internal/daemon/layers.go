@@ -1,20 +1,13 @@
 package daemon
 
 import (
-	"slices"
-
 	"sluice/cmd/proxy/internal/site"
-	"sluice/config"
 	"sluice/console"
-	"sluice/filter/antivirus"
 	"sluice/internal/filter/learning"
 )
 
 // describeLayers returns the defences that need a setting, and whether each has it.
 func describeLayers(l site.Config, learner *learning.Learner, greylists bool) []console.Layer {
-	scans := slices.ContainsFunc(l.Antivirus.Engines, func(e config.Engine) bool {
-		return e.Type == string(antivirus.TypeClamd) || e.Type == string(antivirus.TypeICAP)
-	})
 	reports := console.Layer{
 		Name: "reports", Title: "Spam reports by mail", On: l.Reports.Spam != "" || l.Reports.Token != "" || len(l.Reports.Traps) > 0,
 		How:     "Users have no address to which they can forward spam. Choose one in a separate domain, whose MX is Sluice.",
@@ -36,7 +29,7 @@ func describeLayers(l site.Config, learner *learning.Learner, greylists bool) []
 			Setting: `link_lists: [{url: "https://lists.example.test/bad-links.txt"}]`, Page: "docs/checks.md#link-lists",
 		},
 		{
-			Name: "antivirus", Title: "Antivirus", On: scans,
+			Name: "antivirus", Title: "Antivirus", On: l.HasVirusScanner(),
 			How:     "No message is scanned for viruses. Start clamd and run “sluice setup --clamd=yes --apply”, or add a scanner to the configuration file.",
 			Setting: `antivirus: {engines: [{name: clamav, address: "unix:/run/clamav/clamd.ctl"}]}`, Page: "docs/scanners.md",
 		},

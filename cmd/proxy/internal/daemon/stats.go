@@ -35,14 +35,18 @@ func runCounting(ctx context.Context, counter *stats.Counter, messages *mailcoun
 
 // countReport counts a report for the tenant of its user. An operator's belongs to no tenant.
 func (rp *reporting) countReport(r reports.Report) {
-	tenant, kind := stats.All, stats.ReportedSpam
+	tenant, kind, byStaff := stats.All, stats.ReportedSpam, stats.StaffSpam
 	if s := r.Submission; s != nil && s.Domain != "" {
 		tenant = rp.site.Policy().TenantOf(s.Domain)
 	} else if r.User != "" {
 		tenant = rp.site.Policy().TenantOf(policy.DomainOf(r.User))
 	}
 	if r.Ham {
-		kind = stats.ReportedHam
+		kind, byStaff = stats.ReportedHam, stats.StaffHam
 	}
-	rp.site.Counter().AddOne(tenant, kind)
+	if r.User == "" || r.Submission != nil && r.Submission.Staff != "" {
+		rp.site.Counter().AddOne(tenant, kind, byStaff)
+	} else {
+		rp.site.Counter().AddOne(tenant, kind)
+	}
 }

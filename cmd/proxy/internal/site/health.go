@@ -2,9 +2,12 @@ package site
 
 import (
 	"context"
+	"slices"
 
+	"sluice/config"
 	"sluice/console"
 	"sluice/dns"
+	"sluice/filter/antivirus"
 	"sluice/internal/problem"
 	"sluice/internal/tenant/mxwatch"
 	"sluice/internal/ui/backend"
@@ -21,6 +24,15 @@ func (s *Site) TenantNames() []string               { return s.Policy().Tenants(
 
 func (s *Site) ProblemsOf(tenant string) []problem.Problem {
 	return problem.OfTenant(s.LatestProblems(), s.Policy(), tenant)
+}
+
+func (s *Site) HasVirusScanner() bool { return s.Config().HasVirusScanner() }
+
+// HasVirusScanner reports whether an engine looks for viruses, and not only for spam.
+func (c Config) HasVirusScanner() bool {
+	return slices.ContainsFunc(c.Antivirus.Engines, func(e config.Engine) bool {
+		return e.Type == string(antivirus.TypeClamd) || e.Type == string(antivirus.TypeICAP)
+	})
 }
 
 // MXWatch returns what MXState reads. The caller runs it.
