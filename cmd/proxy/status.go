@@ -76,7 +76,7 @@ func printSiteStatus(w io.Writer, s daemon.SiteStatus) {
 		if p.Pod != "" {
 			p.What += " (on " + p.Pod + ")"
 		}
-		fmt.Fprintf(w, "%s [%s] %s\n", p.Severity, p.Code, p.What)
+		fmt.Fprintf(w, "%s [%s] %s\n", p.Severity.Word(), p.Code, p.What)
 		if p.Severity != problem.Advice || p.Code == problem.MailUnrouted || p.Code == problem.SettingIneffective { // these are no mere suggestions
 			fmt.Fprintf(w, "  %s\n", p.Remedy)
 		}

@@ -61,7 +61,7 @@ func (h Hour) Caveat(now time.Time) string {
 	case h.Incomplete:
 		return "The counts of a pod are missing."
 	case !h.Since.IsZero():
-		return "Mail from before the start at " + Clock(h.Since, now) + " may be missing."
+		return "Counted since " + Clock(h.Since, now) + "."
 	}
 	return ""
 }

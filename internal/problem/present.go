@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"sluice/internal/ui/manual"
 )
 
 // consequences has, for a code whose problem is critical or worse, the codes of the problems that it brings about.
@@ -58,7 +60,7 @@ func Present(all []Problem, now time.Time) []Problem {
 		shown = append(append(shown, g[0]), joinAlike(g[1:])...)
 	}
 	for i, p := range shown {
-		shown[i].What, shown[i].Remedy = moveTimes(p.describe(), now), moveTimes(p.Remedy, now)
+		shown[i].What, shown[i].Remedy = moveTimes(p.describe(), now), manual.Locate(moveTimes(p.Remedy, now))
 	}
 	return shown
 }

@@ -28,6 +28,14 @@ func (s Severity) Rank() int {
 	return slices.Index([]Severity{Advice, Warning, Critical, Waiting}, s) + 1
 }
 
+// Word returns what people read. They would not take mail that bounces for waiting.
+func (s Severity) Word() string {
+	if s == Waiting {
+		return "outage"
+	}
+	return string(s)
+}
+
 // CriticalIf returns Critical or Warning.
 func CriticalIf(affectsMail bool) Severity {
 	if affectsMail {
@@ -164,7 +172,7 @@ func Clock(t, now time.Time) string {
 // Headline says in one sentence what happens to mail.
 func Headline(all []Problem, now time.Time) string {
 	if since := WaitingSince(all); !since.IsZero() {
-		if slices.ContainsFunc(all, func(p Problem) bool { return p.Severity == Waiting && p.Code == MailRefused }) {
+		if isBouncing(all) {
 			return "Mail is bouncing, since " + Clock(since, now) + "."
 		}
 		return "Mail is waiting, since " + Clock(since, now) + "."
@@ -185,21 +193,35 @@ func Headline(all []Problem, now time.Time) string {
 	return "Mail is flowing."
 }
 
-// HeadlineOfSite is Headline, but does not say that mail flows before some has, or if the server has refused most of it.
+// HeadlineOfSite says what happens to mail now, and then what the server has refused.
 func HeadlineOfSite(all []Problem, hour Hour, hasDelivered bool, now time.Time) string {
+	return strings.TrimSpace(DescribeFlow(all, hour, hasDelivered, now) + " " + DescribeRefusals(all, hour))
+}
+
+// DescribeFlow is Headline, but does not say that mail flows before some has.
+func DescribeFlow(all []Problem, hour Hour, hasDelivered bool, now time.Time) string {
 	head := Headline(all, now)
 	isFlowing := head == Headline(nil, now)
-	refusal := "Your server refused most mail of the last hour."
-	if hour.Reply != "" {
-		refusal = fmt.Sprintf(`Your server refused most mail of the last hour, mostly with "%s".`, oneLine(hour.Reply))
-	}
 	switch {
-	case hour.IsMostRefused() && isFlowing:
-		return refusal
-	case hour.IsMostRefused():
-		return head + " " + refusal
+	case isFlowing && hour.IsMostRefused() && hour.Delivered == 0:
+		return "No mail was delivered in the last hour."
 	case isFlowing && !hasDelivered:
 		return "Ready. No mail has been delivered yet."
 	}
 	return head
+}
+
+// DescribeRefusals says that the server has refused most mail. It returns "" if it has not, or if a problem says so.
+func DescribeRefusals(all []Problem, hour Hour) string {
+	switch {
+	case !hour.IsMostRefused() || isBouncing(all):
+		return ""
+	case hour.Reply == "":
+		return "Your server refused most mail of the last hour."
+	}
+	return fmt.Sprintf(`Your server refused most mail of the last hour, mostly with "%s".`, oneLine(hour.Reply))
+}
+
+func isBouncing(all []Problem) bool {
+	return slices.ContainsFunc(all, func(p Problem) bool { return p.Severity == Waiting && p.Code == MailRefused })
 }

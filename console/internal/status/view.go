@@ -7,6 +7,7 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/problem"
+	"sluice/internal/ui/manual"
 )
 
 const (
@@ -22,6 +23,11 @@ type peerTable struct {
 	All           []web.Peer
 	More, Failing int // of those that are left out
 }
+
+// stateWords has the page's words for some states. The API keeps the released ones, which older pods send too.
+var stateWords = strings.NewReplacer("Answers", "Reachable", "In use; it was empty at the start", "In use")
+
+func (peerTable) NameState(p web.Peer) string { return stateWords.Replace(p.State) }
 
 func (v *view) Peers(name, measure string, all []web.Peer) peerTable {
 	failing := slices.DeleteFunc(slices.Clone(all), func(p web.Peer) bool { return p.OK })
@@ -58,8 +64,19 @@ func (v *view) Headline(s web.Status) string {
 	if !s.Flows() && problem.WaitingSince(web.ListProblems(s)).IsZero() {
 		return "Mail is not flowing."
 	}
-	return problem.HeadlineOfSite(web.ListProblems(s), s.Mail, v.HasDelivered(), v.Now)
+	return problem.DescribeFlow(web.ListProblems(s), s.Mail, v.HasDelivered(), v.Now)
 }
+
+// IsDown reports whether the headline tells of an outage.
+func (v *view) IsDown(s web.Status) bool {
+	return !s.Flows() || !problem.WaitingSince(web.ListProblems(s)).IsZero()
+}
+
+func (v *view) Refusals(s web.Status) string {
+	return problem.DescribeRefusals(web.ListProblems(s), s.Mail)
+}
+
+func (v *view) Locate(text string) string { return manual.Locate(text) }
 
 // ToDo says how many problems there are. Advice is none.
 func (v *view) ToDo(s web.Status) string {

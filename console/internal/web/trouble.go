@@ -68,6 +68,11 @@ func (v *View) Outage() *Note {
 	return nil
 }
 
+// MarksOutage reports whether an item of the menu is Status, and mail is held up. It asks no pod.
+func (v *View) MarksOutage(item NavItem) bool {
+	return item.Name == "Status" && !problem.WaitingSince(v.server.rights.ProblemsFor(v.Call.Who)).IsZero()
+}
+
 // Since returns when a problem began. Unlike When it is English on every page, as problems are.
 func (v *View) Since(t time.Time) string { return problem.Clock(t, v.Now) }
 

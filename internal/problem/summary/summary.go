@@ -31,8 +31,8 @@ const Outcomes = 4
 func ListCounts(row string, tables ...stats.Table) []Count {
 	n := stats.Sum(row, tables...).Counts
 	return []Count{
-		{"delivered", "Delivered", n[stats.Delivered]},
-		{"tagged", "Tagged", n[stats.Marked]},
+		{"delivered", "Delivered without a tag", n[stats.Delivered]},
+		{"tagged", "Delivered with a tag", n[stats.Marked]},
 		{"quarantined", "Quarantined", n[stats.Held]},
 		{"rejected", "Rejected", n[stats.Refused]},
 		{"would_tag", "Would have been tagged", n[stats.WouldMark]},

@@ -28,7 +28,7 @@ func reportGaps(l *assemble.Loaded, inForce *policy.Snapshot, r *report) {
 	}
 	if domain, found := findUnmarkedDomain(l, inForce); found {
 		r.say(problem.ConfigAdvice, "subject_mark", `Mail for `+domain+` is tagged only in a header field. Write 'subject_mark: "[SPAM]"' and reload, or set "Subject tag" under Settings. `+
-			`If your server moves it to Junk (docs/mail-servers), write 'subject_mark: ""'.`,
+			`If your server moves it to Junk already, write 'subject_mark: ""'.`,
 			"Tagged spam may look like good mail")
 	}
 	if len(l.Stores) > 0 && l.LearnsOnline() && !l.HasLearnedKeep() {
