@@ -3,6 +3,7 @@ package settings
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -12,6 +13,11 @@ import (
 	"sluice/policy"
 	"sluice/settings"
 )
+
+var errNoTenant = &web.Failure{
+	Status: http.StatusForbidden,
+	Text:   "The API adds and removes only the domains of a tenant. Change other domains in the console under Settings, or under routes in the configuration file.",
+}
 
 // changeDomains returns the changes after which a tenant has these domains, beside those that the
 // configuration file gives it.

@@ -166,6 +166,9 @@ func (c *Pages) changesFor(q *web.Call, owner string, in map[string]json.RawMess
 		if i < 0 {
 			return nil, web.BadInput(name, noSetting)
 		}
+		if name == "domains" && owner == policy.Everybody && q.Who.All {
+			return nil, errNoTenant
+		}
 		if !allowed[name] {
 			c.log.Refusal(q, settings.Change{Owner: owner, Kind: settable[i].kind}, web.ErrForbidden)
 			return nil, web.ErrForbidden
