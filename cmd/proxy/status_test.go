@@ -20,6 +20,7 @@ func TestStatusExitsAsAPlugin(t *testing.T) {
 		{`{"state": "warning", "headline": "Mail is flowing.", "problems": [{"severity": "warning"}, {"severity": "advice"}]}`, "WARNING: 1 problem. Mail is flowing.", 1},
 		{`{"state": "ok", "headline": "Hm.", "last_hour_mail": {"delivered": 36, "refused": 84, "incomplete": true}}`,
 			"OK: Hm.\nLast hour: 36 delivered, 84 refused by your server, 0 waiting. The counts of a pod are missing.\n", 0},
+		{`{"state": "critical", "problems": [{"code": "mail_refused", "severity": "waiting"}]}`, "outage [mail_refused]", 2},
 		{`{}`, "not that of Sluice", 2},
 		{"", "does not answer", 2},
 	} {
