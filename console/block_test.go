@@ -213,7 +213,7 @@ func TestBlockNamesAllowEntriesAndOneButtonRemovesThem(t *testing.T) {
 	wantTexts(t, page, []string{
 		"Saved for Northfield School</b> Mail from kim@supplier.test is blocked, but can still arrive.", "ann@school.test</bdi></b>: The allow entry <bdi>kim@supplier.test</bdi> wins.",
 		"<bdi>supplier.test</bdi> wins. <small>from the configuration file", "192.0.2.0/24</bdi> wins. This concerns only", "nurse@school.test</bdi></b>: It is an alias", "Remove 1 allow entry<",
-	}, "now rejected", "clinic", "bo@supplier.test", "far@school.test", "Nothing proves that")
+	}, "now rejected", "clinic", "bo@supplier.test", "far@school.test", "is not authenticated")
 
 	s.w.book.fails = settings.ErrNotSaved
 	wantTexts(t, admin.overrule("/mail", page), nil, "is removed")
@@ -284,7 +284,7 @@ func TestBlockTakesBackAnAllowEntryWithANetwork(t *testing.T) {
 
 func TestEveryViewOfAMessageBlocksAndWarnsOfForgery(t *testing.T) {
 	w := newWorld(t)
-	const warning = "a block also refuses its real owner’s mail"
+	const warning = "a block also rejects its real owner’s mail"
 	admin := w.as("user", "it@school.test")
 	for i, c := range []struct {
 		proof          policy.Proof
@@ -302,7 +302,7 @@ func TestEveryViewOfAMessageBlocksAndWarnsOfForgery(t *testing.T) {
 		}
 		wantTexts(t, text(admin.get("/mail/"+o.ID)), []string{`name="do" value="release"`, `name="do" value="delete"`})
 		page := text(w.as("user", "ann@school.test").press("/quarantine", "do", "block", "id", o.Hold+" ann@school.test"))
-		if strings.Contains(page, warning) != (c.proof == policy.Unproven) || strings.Contains(page, "is now refused") == (c.proof == policy.Forged) {
+		if strings.Contains(page, "a block also refuses its real owner’s mail") != (c.proof == policy.Unproven) || strings.Contains(page, "is now refused") == (c.proof == policy.Forged) {
 			t.Errorf("proof %d: %s", c.proof, page)
 		}
 	}

@@ -87,8 +87,8 @@ func TestSearchSaysHowItWasRead(t *testing.T) {
 	for q, want := range map[string]string{
 		"eva@school.test 05/12/2026":                            "Searched for mail from or to eva@school.test dated 5 December 2026 or dated 12 May 2026 (Europe/Berlin).",
 		"ann@partner.test just cannot write to eva@school.test": "Searched for rejected mail sent by ann@partner.test, addressed to eva@school.test. No message has the other words",
-		"id=4F4HGT0NQ0ZZZ.1\neva@school.test":                   "No message has the number 4F4HGT0NQ0ZZZ.1.",
-		"ESTRANGEMENTS":                                         "No message has the number ESTRANGEMENTS.",
+		"id=4F4HGT0NQ0ZZZ.1\neva@school.test":                   "No message has the id 4F4HGT0NQ0ZZZ.1.",
+		"ESTRANGEMENTS":                                         "No message has the id ESTRANGEMENTS.",
 		"Party on 3 May\neva@school.test":                       "No such mail is from the date in the text",
 		"To: ann@partner.test\n\n<x@school.test>: no":           "There is no such mail to x@school.test.",
 	} {

@@ -92,7 +92,7 @@ func TestLanguageModelBySetup(t *testing.T) {
 		if isAsked() {
 			t.Error("the model is still asked")
 		}
-		w.want(w.run("systemctl stop sluice; "+apply+" --llm-model NAME"+url+"; systemctl start sluice"), "from the next start")
+		w.want(w.run("systemctl stop sluice; "+apply+" --llm-model NAME"+url+"; systemctl start sluice"), "at the next start")
 	})
 }
 

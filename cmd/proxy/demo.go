@@ -160,7 +160,7 @@ func (c *demoCommand) Run(a *app) error {
 		stop()
 		<-ended
 		if surprises > 0 {
-			fmt.Fprintf(a.stdout, "\n%d of these outcomes should not be.\n", surprises)
+			fmt.Fprintf(a.stdout, "\n%d of these results were not expected.\n", surprises)
 			return exitCode(exitFailed)
 		}
 		return nil

@@ -84,7 +84,7 @@ func (g *together) learnFromReports() {
 			g.t.Fatalf("%s: %s", answer.Status, text)
 		}
 	}
-	g.await("a model of all reports", func() bool { return strings.Contains(describe(2).State, "counts. It rests on 40 examples") })
+	g.await("a model of all reports", func() bool { return strings.Contains(describe(2).State, "is active. It uses 40 examples") })
 	g.stop(2, syscall.SIGTERM)
 	g.start(2)
 	if spam, good := send(2, true), send(2, false); !strings.Contains(spam, "learned.score") || strings.Contains(good, "learned.score") {
@@ -113,7 +113,7 @@ func (g *together) learnFromFolders() {
 		for _, pod := range pods {
 			g.await(fmt.Sprint("a model and a known sender: ", want), func() bool {
 				_, out := g.command(pod, "", "explain", "filed2.test")
-				counts := slices.ContainsFunc(g.status(pod).Layers, func(l console.Layer) bool { return strings.Contains(l.State, "score counts.") })
+				counts := slices.ContainsFunc(g.status(pod).Layers, func(l console.Layer) bool { return strings.Contains(l.State, "Learning is active.") })
 				return counts == want && strings.Contains(out, "known sender:") == want
 			})
 		}

@@ -78,8 +78,8 @@ type commands struct {
 		Delete  heldDeleteCommand  `cmd:"" help:"Have a message rejected for good."`
 	} `cmd:"" help:"Decide about quarantined mail."`
 	Confirm   confirmCommand   `cmd:"" help:"Confirm that the clock is right after a jump, or that you have emptied or restored a store on purpose."`
-	Vault     vaultCommands    `cmd:"" help:"Look after the sealed mail in the stores."`
-	Outgoing  outgoingCommands `cmd:"" help:"Look after senders whose accounts may be stolen."`
+	Vault     vaultCommands    `cmd:"" help:"Manage the encrypted mail in the vault."`
+	Outgoing  outgoingCommands `cmd:"" help:"List and resume suspended senders."`
 	Directory directoryCommand `cmd:"" help:"Read an LDAP directory, and print its mailboxes as JSON for the API."`
 	Settings  struct {
 		Export exportCommand `cmd:"" help:"Print what people changed in the console as YAML for the configuration file."`

@@ -256,7 +256,7 @@ func printStory(a *app, s *daemon.RuleStory, asJSON bool) error {
 	fmt.Fprintf(a.stdout, "%s: %s\n", s.Rule, s.Meaning)
 	switch {
 	case s.Action != "deliver":
-		fmt.Fprintf(a.stdout, "\nBy itself it asks for: %s.\n", s.Action)
+		fmt.Fprintf(a.stdout, "\nIts default action is: %s.\n", s.Action)
 	case s.Score != 0:
 		fmt.Fprintf(a.stdout, "\nIt gives %s points.\n", decimal(s.Score))
 	}

@@ -14,7 +14,7 @@ import (
 type reportCommand struct {
 	Files  []string `arg:"" name:"file" help:"Messages (.eml, .msg, .emlx), mbox files, or folders and archives of them; - is standard input."`
 	As     string   `required:"" enum:"spam,ham" placeholder:"spam|ham" help:"What the messages are: spam, or ham for good mail."`
-	Undo   bool     `help:"Take back what was reported, whoever has reported it."`
+	Undo   bool     `help:"Undo the reports of these messages, whoever made them."`
 	Gentle bool     `help:"Tag the copies of spam instead of rejecting them, as the console's button does. With --undo, leave the reports of others alone."`
 	By     string   `help:"Report in the name of this user, as for mail that the user has moved to Junk. A login without a domain gets the domain that the message was sent to. Without this flag, the report is an operator's and applies to everybody." placeholder:"ADDRESS"`
 	adminFlags

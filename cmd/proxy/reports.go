@@ -15,7 +15,7 @@ import (
 
 type reportsCommands struct {
 	List reportsListCommand `cmd:"" default:"withargs" help:"Print the reports that are in force, the newest first."`
-	Undo reportsUndoCommand `cmd:"" help:"Take back all that a report did."`
+	Undo reportsUndoCommand `cmd:"" help:"Undo a report and all its effects."`
 }
 
 type reportsListCommand struct {

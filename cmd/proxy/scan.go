@@ -32,7 +32,7 @@ type scanCommand struct {
 	Lists   bool     `name:"link-lists" help:"Fetch the link_lists of --config, and compare links with them. Otherwise they are not used."`
 	IP      string   `name:"ip" help:"Address that the message came from." placeholder:"ADDR"`
 	Helo    string   `help:"The name that the sender gave in HELO or EHLO. Default: the address of --ip in brackets." placeholder:"NAME"`
-	TLS     bool     `name:"tls" help:"Assume that the message came over an encrypted connection, which your own rules can test for."`
+	TLS     bool     `name:"tls" help:"Assume that the message came over an encrypted connection, which custom rules can test for."`
 	From    string   `help:"Envelope sender; <> is the null sender." placeholder:"MAILBOX"`
 	Rcpt    []string `help:"Recipient whose settings apply. If you name several, the severest action counts." placeholder:"MAILBOX"`
 	Config  string   `help:"Configuration file. Without it, all built-in modules run with their defaults." placeholder:"FILE"`

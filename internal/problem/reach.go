@@ -104,7 +104,7 @@ var forStaff = map[Code]Problem{
 	ServerDown:       {What: "One of your mail servers cannot be reached", Remedy: "Mail goes to your other servers."},
 	MailSilent:       {What: "You had mail every hour, and now none arrives", Remedy: "See whether the MX records of your domains still point here."},
 	DirectoryFailing: {What: "Directory sync is failing", Remedy: "See why under Mailboxes."},
-	MailboxInDoubt:   {What: "Is a returning address the same person?", Remedy: "Answer under Who is who, on the page Mailboxes."},
+	MailboxInDoubt:   {What: "Does a re-added or renamed address belong to the same person?", Remedy: "Answer under Who is who, on the page Mailboxes."},
 }
 
 // remedyForStaff says what becomes of mail that is held up.

@@ -158,7 +158,7 @@ func (e Effect) Others() []Line {
 		{"Would have been deferred", e.counts[WouldDefer], "would=waiting"},
 		{"Would have been diverted", e.counts[WouldDivert], ""},
 		{"Refused by your mail server", e.RefusedByServer, "verdict=" + byServer},
-		{"Wrong address, size or form", e.Undeliverable, ""},
+		{"Invalid address, size or format", e.Undeliverable, ""},
 		{"Releases from quarantine", e.counts[Released], ""},
 		{"Outgoing", e.counts[Sent], ""},
 		{"Outgoing, rejected", e.counts[SentRefused], ""},

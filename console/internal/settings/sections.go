@@ -241,7 +241,7 @@ func describeRoutes(routes []*policy.Route) (servers, tls field) {
 	if lists = web.Union(lists, nil); len(lists) > 1 || servers.Value == "" { // in the field, each domain would get them all
 		servers.Value, servers.Source = "", fromFile+", by domain: "+strings.Join(lists, "; ")
 	} else if isShared {
-		servers.Value, servers.Source = "", fromFile+": "+lists[0]+". They share the mail, which servers that you enter here do not."
+		servers.Value, servers.Source = "", fromFile+": "+lists[0]+". Mail is balanced among them. Servers that you enter here are tried in order."
 	}
 	tls.Menu[0].Words = "As in the file: " + strings.Join(web.Union(modes, nil), ", or ")
 	return servers, tls

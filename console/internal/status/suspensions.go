@@ -27,7 +27,7 @@ var (
 	}
 	errNotResumed = &web.Failure{
 		Status: http.StatusServiceUnavailable,
-		Text:   "The suspension may still hold, as Redis or the stores do not answer. Try again in a minute.",
+		Text:   "The sender may still be suspended, as Redis or the stores do not answer. Try again in a minute.",
 	}
 )
 

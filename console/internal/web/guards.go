@@ -152,7 +152,7 @@ func (c *Gate) checkAppeal(a *attempt) error {
 func (c *Gate) checkSecondFactor(a *attempt) error {
 	switch session := a.who.Session; {
 	case a.Owner == policy.Everybody && !a.who.All:
-		return lackOfRights(factor.Setting, "This also holds for operators, so only they can change it.")
+		return lackOfRights(factor.Setting, "This also applies to operators, so only they can change it.")
 	case a.Value != factor.Required:
 	case c.site.Factors() == nil:
 		return Conflict(factor.Setting, "A second factor needs a store.")

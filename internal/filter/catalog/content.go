@@ -60,7 +60,7 @@ var Content = Table{
 	{Name: "encrypted.archive", Score: 6.5, Reason: filePassword, Text: "A member of an archive is encrypted.", Points: deliveredNote},
 	{Name: "encrypted.names", Force: policy.Reject, Reason: filePassword, Text: "An archive is encrypted, including the names of its members."},
 	{Name: "encrypted.document", Score: 2, Reason: filePassword, Text: "A document is encrypted.",
-		Points: "It has 6.5 points if that may hide Office macros, unless it is named `.xlsx`, `.docx` or `.pptx`. A score that you set holds for both kinds. " + deliveredNote},
+		Points: "It has 6.5 points if that may hide Office macros, unless it is named `.xlsx`, `.docx` or `.pptx`. A score that you set applies to both kinds. " + deliveredNote},
 	{Name: "type.polyglot", Score: 2, Reason: suspiciousFile, Text: "A file is of several types at once."},
 	{Name: "type.overlay", Score: 1, Reason: suspiciousFile, Text: "A file has more data after its end."},
 	{Name: "type.kind", Reason: oldFormat, Text: "A file has the older format of Office documents (OLE2).", Note: "The detail says which kind it is."},

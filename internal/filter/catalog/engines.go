@@ -24,7 +24,7 @@ var Antivirus = Table{
 // Rspamd has the rules for rspamd.
 var Rspamd = Table{
 	{Name: "rspamd.score", Reason: likeSpam, Flags: AboutSender, Text: "The score of the message in rspamd, multiplied by `score_factor`.",
-		Note: "Only what it has beyond Sluice's content rules counts, unless `add_score` is set. The detail has rspamd's symbols."},
+		Note: "Only the points above those of Sluice's content rules count, unless `add_score` is set. The detail has rspamd's symbols."},
 	{Name: "rspamd.reject", Force: policy.Reject, Reason: filterRefuses, Flags: AboutSender | Convicts, Text: "rspamd's action is reject."},
 	{Name: "rspamd.soft_reject", Force: policy.Defer, Reason: filterDefers, Flags: AboutSender,
 		Text: "rspamd's action is soft reject, for greylisting or a rate limit."},
@@ -52,7 +52,7 @@ var Spamd = Table{
 	{Name: "spamd.spam", Force: policy.Tag, Reason: likeSpam, Flags: AboutSender,
 		Text: "SpamAssassin takes the message for spam: its score reaches `required_score`."},
 	{Name: "spamd.score", Reason: likeSpam, Flags: AboutSender, Text: "The score of the message in SpamAssassin, multiplied by `score_factor`.",
-		Note: "Only what it has beyond Sluice's content rules counts, unless `add_score` is set. The detail has SpamAssassin's tests."},
+		Note: "Only the points above those of Sluice's content rules count, unless `add_score` is set. The detail has SpamAssassin's tests."},
 	{Name: "spamd.failed", Force: policy.Defer, Class: policy.Unscannable, Reason: unchecked, Flags: Failure,
 		Text: "spamd did not answer.", Setting: byUnscannable},
 	{Name: "spamd.size", Force: policy.Reject, Class: policy.Unscannable, Reason: tooMuchContent,
@@ -70,7 +70,7 @@ var Milter = Table{
 		Text: "A milter wants to quarantine the message. It is deferred if you have no `quarantine`."},
 	{Name: "milter.spam", Force: policy.Tag, Reason: likeSpam, Flags: AboutSender, Text: "A milter tags the message as spam (X-Spam-Flag, X-Spam)."},
 	{Name: "milter.score", Reason: likeSpam, Text: "The score that a milter writes into X-Spam-Status or X-Spam-Score, multiplied by `score_factor`.",
-		Note: "Only what it has beyond Sluice's content rules counts, unless `add_score` is set. The detail has SpamAssassin's tests."},
+		Note: "Only the points above those of Sluice's content rules count, unless `add_score` is set. The detail has SpamAssassin's tests."},
 	{Name: "milter.change", Reason: filterIntervenes, Text: "A milter asked for a change to the message, which was not made.", Note: "The detail says which."},
 	{Name: "milter.failed", Force: policy.Defer, Class: policy.Unscannable, Reason: unchecked, Flags: Failure,
 		Text: "A milter did not answer.", Setting: byUnscannable},

@@ -80,7 +80,7 @@ var Reports = Table{
 	{Name: "reports.staff", Force: policy.Tag, Class: policy.Sender, Local: true, Reason: staffReported,
 		Text: "Staff have reported a copy of this message as spam.", Note: "The detail is the report's id."},
 	{Name: "reports.demoted", Local: true, Reason: demoted,
-		Text: "The sender would be a known one, but its mail was reported. What it loses by that does not get the message rejected.",
+		Text: "The sender would be a known one, but its mail was reported. Losing that status never causes a rejection.",
 		Note: "The detail names a rule that would otherwise have counted in the message's favour."},
 	{Name: "reports.failed", Reason: unchecked, Flags: Failure, Text: "The module failed, so the message has no receipt, and no report tags it.",
 		Note: "Has no other effect unless you set a score or an action."},

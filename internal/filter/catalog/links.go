@@ -37,7 +37,7 @@ var Links = Table{
 		Text: "No link in an HTML part leads to the sender's site.",
 		Note: "This milder rule replaces links.lone if an authenticated sender links to a form or a meeting, and nothing suggests fraud."},
 	{Name: "links.recipient", Score: 1, Cap: tally.Signs, Unless: tally.Notice | tally.Invitation, Reason: trackingLink, Text: "A link contains the recipient's address.",
-		Flags: NoFeature, Note: "Is not looked for if the reader can unsubscribe."},
+		Flags: NoFeature, Note: "Does not apply if the reader can unsubscribe."},
 	{Name: "links.hidden_text", Score: 4.5, Cap: tally.Signs, Reason: hiddenText,
 		Text: "An HTML part with at most 5 links hides 400 letters or more with CSS, or has little text in its first 2 MiB.",
 		Note: "A copy of its shown text does not count."},

@@ -109,7 +109,7 @@ var (
 	pdfProgram    = &Reason{Why: "a PDF in it contains a program, or starts one", Helps: []Help{printPDF}}
 	activePDF     = &Reason{Why: "a PDF in it has a form or an automatic action", Helps: []Help{printPDF}}
 	shortcut      = &Reason{Why: "a file in it is a shortcut to a program, a file or a site", Helps: []Help{SendLink}}
-	bannedFile    = &Reason{Why: "a file in it is of a kind that is not accepted by mail",
+	bannedFile    = &Reason{Why: "it has a blocked attachment",
 		Told: "A file in it is of a kind that we do not accept by mail, because such files often carry viruses.", Helps: []Help{AsPDF, SendLink}}
 	falseFileName = &Reason{Why: "the name of a file in it hides what the file is",
 		Told:  "The name of a file in it hides what kind of file it is.",

@@ -89,7 +89,7 @@ var Connection = Table{
 		Text:     "The host name of the sender's IP address does not lead back to that address.",
 		Enhanced: "5.7.25", Reply: "The host name of your server's address does not lead back to it"},
 	{Name: "connection.ptr_generated", Score: 1, Class: policy.Sender, Reason: unusualServer,
-		Text:     "The host name of the sender's IP address looks like that of a customer's line, not of a mail server.",
+		Text:     "The host name of the sender's IP address looks like that of a home connection, not of a mail server.",
 		Enhanced: "5.7.25", Reply: "Your server's host name is one that providers give to customers' lines"},
 	ignoredFailure("connection.failed"),
 }

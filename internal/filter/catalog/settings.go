@@ -15,7 +15,7 @@ var Lists = Table{
 // User has the rules under user_rules.
 var User = Table{
 	{Name: "user.*", Reason: ownRule, Text: "A rule of your own."},
-	{Name: "user.failed", Force: policy.Defer, Reason: unchecked, Flags: Failure, Text: "A user rule could not be evaluated."},
+	{Name: "user.failed", Force: policy.Defer, Reason: unchecked, Flags: Failure, Text: "A custom rule could not be evaluated."},
 }
 
 // Banned has the rules of the module banned. They are not of the class Sender, so an allow entry does not lift them: partners'

@@ -166,7 +166,7 @@ func (c *condition) checkPattern(name, text string, isLower bool) {
 		c.fault("a pattern has a backspace, which is what \\b means between quotes; " +
 			"for the edge of a word, write the pattern between backticks: matches `\\bword\\b`")
 	case strings.HasPrefix(text, "/") && strings.HasSuffix(text, "/i"):
-		c.fault("slashes around a pattern stand for themselves; leave them out, and begin with (?i)")
+		c.fault("slashes around a pattern are matched literally; leave them out, and begin with (?i)")
 	case isLower && needsLetter(pattern, unicode.IsUpper):
 		c.fault("%s is always in lower case; write the pattern so, or begin it with (?i)", name)
 	case facts[name].form == aDomain.form && needsLetter(pattern, func(r rune) bool { return r == '@' }):

@@ -103,7 +103,7 @@ func (s *Summary) Text() []byte {
 		b = append(b, "\nThese numbers may be too low: a part of the week is missing.\n"...)
 	}
 	if s.URL != "" {
-		b = fmt.Appendf(b, "\nReview the closest calls: %s/mail?view=review\nQuarantine: %[1]s/quarantine\nOverview: %[1]s/overview\n", s.URL)
+		b = fmt.Appendf(b, "\nReview borderline mail: %s/mail?view=review\nQuarantine: %[1]s/quarantine\nOverview: %[1]s/overview\n", s.URL)
 	}
 	b = fmt.Appendf(b, "\nOpen problems: %d\n", len(s.Problems)+s.More)
 	for _, p := range s.Problems {

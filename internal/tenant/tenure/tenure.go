@@ -176,6 +176,9 @@ func (p Passage) String() string {
 	case Moved:
 		return "The domain " + p.Domain + " has moved from " + NameOf(p.From) + " to " + NameOf(p.To) + ", which inherits no mail, settings or rights."
 	}
+	if p.From == "" {
+		return "The domain " + p.Domain + " has no route any more. Its settings are kept."
+	}
 	return "The domain " + p.Domain + " of " + NameOf(p.From) + " has no route any more. Its settings are kept until another tenant gets it."
 }
 

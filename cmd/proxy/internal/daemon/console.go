@@ -67,7 +67,7 @@ func (c *webConsole) serveAPI(w http.ResponseWriter, r *http.Request) {
 // serveSignIn returns a link that signs in to the console.
 func (c *webConsole) serveSignIn(w http.ResponseWriter, r *http.Request) {
 	if c.site.Config().ConsoleURL() == "" {
-		answer(w, http.StatusConflict, "the console is served nowhere: set console.address")
+		answer(w, http.StatusConflict, "the console is off: set console.address")
 		return
 	}
 	if r.URL.Query().Get("as") == "user" {

@@ -29,7 +29,7 @@ func (st *storeStatus) reportDoubts(r *report) {
 	case doubt > 0:
 		r.say(problem.ClockJumped, "", "Sluice may also have been off for that long. Meanwhile nothing expires, and mail flows. "+confirmClock, "The clock has jumped ahead by %s", describeSpan(doubt))
 	case doubt < 0:
-		r.say(problem.ClockJumped, "", "Changes and stored mail are dated by the later time, and mail flows. "+confirmClock, "The clock is behind by %s: it has been later before", describeSpan(-doubt))
+		r.say(problem.ClockJumped, "", "Changes and stored mail are dated by the later time, and mail flows. "+confirmClock, "The clock is behind by %s, compared with the latest time that Sluice has seen", describeSpan(-doubt))
 	}
 	for _, s := range st.marks.Stores() {
 		state := s.State()
@@ -38,7 +38,7 @@ func (st *storeStatus) reportDoubts(r *report) {
 				"The store %s is new", s.Name())
 		}
 		if !state.Lost.IsZero() {
-			r.say(problem.StoreLost, s.Name(), "It was emptied, or its disk is no longer mounted. Quarantined mail, copies and queued mail are missing unless another store has them. "+
+			r.say(problem.StoreLost, s.Name(), "It was emptied, or its disk is no longer mounted. Quarantined mail, copies and spooled mail are missing unless another store has them. "+
 				"Stop Sluice, and mount the disk or restore a backup. To go on without, "+confirmStores,
 				"The store %s has lost its objects, as was noticed at %s", s.Name(), formatMinute(state.Lost))
 		}
@@ -140,7 +140,7 @@ func (st *storeStatus) describeReturn() string {
 	}
 	if st.shelving != nil {
 		if n := st.shelving.spool.Status().Withheld; n > 0 {
-			text += fmt.Sprintf(" Waiting messages that have come back: %d. They may have been delivered already, so they wait for your word.", n)
+			text += fmt.Sprintf(" Spooled messages that were restored: %d. They may have been delivered already, so they wait until you confirm.", n)
 		}
 	}
 	return text
@@ -161,12 +161,12 @@ func (st *storeStatus) writeDoubtGauges(w io.Writer) {
 
 // serveConfirm takes an operator's word that the clock is right, or that the stores are as they should be.
 func (st *storeStatus) serveConfirm(w http.ResponseWriter, r *http.Request) {
-	confirm, said, doubted := st.marks.ConfirmClock, "The clock is believed: it is "+formatMinute(st.clock.Machine())+". What has expired by now is deleted.", st.clock.Doubt() != 0
+	confirm, said, doubted := st.marks.ConfirmClock, "The clock is confirmed: it is "+formatMinute(st.clock.Machine())+". What has expired by now is deleted.", st.clock.Doubt() != 0
 	what := r.URL.Query().Get("what")
 	switch what {
 	case "clock":
 	case "stores":
-		confirm, said = st.marks.ConfirmStores, "The stores are taken as they are. Mail that waits in them is delivered."
+		confirm, said = st.marks.ConfirmStores, "The stores are confirmed. Their spooled mail is delivered."
 		doubted = slices.ContainsFunc(st.marks.Stores(), func(s *storemark.Store) bool {
 			state := s.State()
 			return state != storemark.State{New: state.New}

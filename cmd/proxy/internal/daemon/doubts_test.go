@@ -434,7 +434,7 @@ func backUpAndRestore(t *testing.T, announces bool) {
 	for range 2 {
 		s.start(0)
 		s.await("pass", func() bool { return s.shelving.spool.Status().Withheld == 3 })
-		s.wantIn("restored", s.shown(), "was put back from a copy of about", "Tokens in force: shop/portal.", "have come back: 3.", "!waiting for its server", `reason="restored"} 1`)
+		s.wantIn("restored", s.shown(), "was put back from a copy of about", "Tokens in force: shop/portal.", "were restored: 3.", "!waiting for its server", `reason="restored"} 1`)
 	}
 	s.ask("GET /copies?rcpt=ann@shop.test", "erased later")
 	s.ask("GET /tenants", "shop.test", "!late.test")

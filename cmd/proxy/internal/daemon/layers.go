@@ -24,8 +24,8 @@ func describeLayers(l site.Config, learner *learning.Learner, greylists bool) []
 			Setting: "dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]", Page: "docs/checks.md#dns-lists",
 		},
 		{
-			Name: "link_lists", Title: "Link lists", On: len(l.LinkLists) > 0,
-			How:     "Links to known phishing and malware are not recognised. Choose lists whose terms of use you meet.",
+			Name: "link_lists", Title: "Downloaded link lists", On: len(l.LinkLists) > 0,
+			How:     "No list of phishing or malware links is downloaded. SURBL and URIBL are DNS lists, which have their own setting. Choose lists whose terms of use you meet.",
 			Setting: `link_lists: [{url: "https://lists.example.test/bad-links.txt"}]`, Page: "docs/checks.md#link-lists",
 		},
 		{

@@ -162,7 +162,7 @@ func describeLearning(l site.Config, learner *learning.Learner) console.Layer {
 		return layer
 	}
 	s := learner.Status()
-	layer.State = fmt.Sprintf("The learned score counts. It rests on %d examples of good mail and %d of spam.", s.Good, s.Spam)
+	layer.State = fmt.Sprintf("Learning is active. It uses %d examples of good mail and %d of spam.", s.Good, s.Spam)
 	switch {
 	case s.TagsAlone:
 		layer.State += " It is accurate enough to tag a stranger's mail without another rule."
@@ -171,7 +171,7 @@ func describeLearning(l site.Config, learner *learning.Learner) console.Layer {
 		layer.State += " It does not tag mail alone: that takes 100 good examples, and spam that clearly differs from them."
 		return layer
 	}
-	layer.State = "The learned score does not count yet. " + s.Lack
+	layer.State = "Learning is not active yet. " + s.Lack
 	if l.Auth.Enabled {
 		layer.State += " Good examples come from known senders and “Not spam” reports, spam from stopped mail, reports and spamtraps."
 	} else {

@@ -270,7 +270,7 @@ func (c *commandLists) addToList(list, entry string, life time.Duration) (warnin
 	case err != nil:
 		return "", err
 	case life < time.Second || life > mostListTime:
-		return "", fmt.Errorf("an entry lasts from 1s to %s; what is to stay belongs into the configuration", config.FormatDuration(mostListTime))
+		return "", fmt.Errorf("an entry lasts from 1s to %s; put permanent entries into the configuration file", config.FormatDuration(mostListTime))
 	}
 	value := []byte(list + " " + entry)
 	if err := c.saveEntry(key, value, life); err != nil {

@@ -37,7 +37,7 @@ func issuerProblems(here *site.Site) (all []problem.Problem) {
 	for _, f := range failures[:min(len(failures), maxIssuerProblems)] {
 		remedy := "People can sign in with a link by mail meanwhile."
 		if here.Issuers().Required(f.Tenant).CoversStaff() {
-			remedy = `Meanwhile "sluice console" on the host is the way in for all whom oidc.required names. Mail is not affected.`
+			remedy = `Meanwhile "sluice console" on the host prints sign-in links for the people to whom oidc.required applies. Mail is not affected.`
 		}
 		all = append(all, problem.Problem{
 			Code: problem.SignOnFailing, Subject: NameIssuer(f.Issuer, f.Tenant),
@@ -54,7 +54,7 @@ func issuerProblems(here *site.Site) (all []problem.Problem) {
 		all = append(all, problem.Problem{
 			Code: problem.ConfigAdvice, Subject: "oidc.required " + address,
 			What:   "Because of oidc.required, the operator " + address + " cannot sign in with an operator’s rights",
-			Remedy: `The mailbox is in a tenant, whose identity provider gives no rights beyond it. Name the operator by an address outside of all tenants. Until then "sluice console" is the way in.`,
+			Remedy: `The mailbox is in a tenant, whose identity provider gives no rights beyond it. Name the operator by an address outside of all tenants. Until then, sign in with "sluice console".`,
 		})
 	}
 	return all

@@ -35,7 +35,7 @@ var shortages = []struct {
 }{
 	{"greylist", "greylisting", "New senders for whom there is no room pass without greylisting.", "cluster.memory", problem.Warning, true},
 	{"register", "lists made by command, suspensions and retries", "Entries may be missing on a pod, and a retry may be delivered twice.", "cluster.memory", problem.Warning, true},
-	{"report", "reports", "When it is full, the oldest reports of those who have most are undone before their 30 days.", "cluster.memory", problem.Warning, false},
+	{"report", "reports", "When it is full, the oldest reports of the most active reporters expire early.", "cluster.memory", problem.Warning, false},
 	{"campaign", "fingerprints", "When it is full, copies of spam that was not seen for long are no longer recognised, even if it was reported.", "fingerprint.memory", problem.Warning, false},
 	{"known", "senders who have passed greylisting", "Rare senders are forgotten, and greylisted again.", "cluster.memory", problem.Advice, false},
 	{"label", "known senders and recipients", "Rare senders are forgotten, and count as strangers again.", "cluster.memory", problem.Advice, false},

@@ -109,7 +109,7 @@ func spoolProblems(s spool.Status, routes *flow.Routes, servers []flow.Server) (
 	if s.Err != nil {
 		all = append(all, problem.Problem{
 			Code: problem.SpoolUnread,
-			What: "Waiting mail cannot be listed, so none is delivered", Remedy: "No mail is lost. More than half of the stores must answer.",
+			What: "Spooled mail cannot be listed, so none is delivered", Remedy: "No mail is lost. More than half of the stores must answer.",
 		})
 	}
 	return all, isSpooled

@@ -26,12 +26,12 @@ func TestSetupTakesTheAliasesOfOnePerson(t *testing.T) {
 	if got := h.load(); !maps.Equal(got.Aliases, want) || !got.AliasesAtServer {
 		t.Errorf("aliases %v, at the server: %t", got.Aliases, got.AliasesAtServer)
 	}
-	wantWords(t, h.readReport(), "7 addresses count as one person's")
+	wantWords(t, h.readReport(), "7 imported, each for one mailbox")
 }
 
 func TestSetupTakesNoAliasesBesideATableInLDAP(t *testing.T) {
 	h := newHost(t)
 	h.installPostfix("")
 	h.outputs["postconf -x"] += "alias_maps = ldap:/l\n"
-	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "none is taken")
+	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "none imported")
 }

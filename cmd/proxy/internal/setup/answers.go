@@ -357,6 +357,6 @@ func (d *dialog) ask(answer *string, question, usual string) error {
 		if *answer, wrong = f.parse(text); wrong == nil {
 			return nil
 		}
-		fmt.Fprintf(d.out, "That does not fit: %v.\n", wrong)
+		fmt.Fprintf(d.out, "That answer is not valid: %v.\n", wrong)
 	}
 }

@@ -32,7 +32,7 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	found, err := p.install(ctx, w)
 	if err != nil {
 		if left := w.takeBack(); left != nil {
-			return p.explain(err.Error(), fmt.Sprintf("Not all could be taken back: %v.", left))
+			return p.explain(err.Error(), fmt.Sprintf("Not all changes could be undone: %v.", left))
 		}
 		return p.explain(err.Error(), "Nothing was changed.")
 	}

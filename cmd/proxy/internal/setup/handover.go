@@ -62,7 +62,7 @@ func (c *Addition) installStore(ctx context.Context, old, next string, out io.Wr
 	if isRunning {
 		fmt.Fprintln(out, describeReload(true))
 	} else {
-		fmt.Fprintln(out, "That counts from the next start, as sluice.service does not run.")
+		fmt.Fprintln(out, "That takes effect at the next start, as sluice.service does not run.")
 	}
 	fmt.Fprintf(out, "Back up the store, and %s, without which nobody can read it: %s/backup.md\n", configFolder, manual)
 	return nil

@@ -76,7 +76,7 @@ func describeReload(isRunning bool) string {
 	if isRunning {
 		return "That is in force now."
 	}
-	return "That counts from the next start, as sluice.service does not run. If Sluice runs in another way: sluice reload"
+	return "That takes effect at the next start, as sluice.service does not run. If Sluice runs in another way: sluice reload"
 }
 
 // lacksGroup reports whether the service is known not to be in a group.

@@ -85,7 +85,7 @@ func (c *LLMChange) Apply(ctx context.Context, out io.Writer) error {
 	isRunning, err := c.install(ctx, w, out)
 	if err != nil {
 		if left := w.takeBack(); left != nil {
-			return fmt.Errorf("%w\nNot all could be taken back: %w", err, left)
+			return fmt.Errorf("%w\nNot all changes could be undone: %w", err, left)
 		}
 		return fmt.Errorf("%w\nThe settings of the language model are as they were. This command changes only them:\n    %s --apply", err, c.answers.formatCommand())
 	}

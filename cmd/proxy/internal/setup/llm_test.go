@@ -147,7 +147,7 @@ func TestLLMKeepsOwnerModeLinkAndOwnKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.outputs["systemctl is-active"] = "!inactive"
-	wantWords(t, h.mustChange(Answers{LLMURL: server.URL}, true), "from the next start")
+	wantWords(t, h.mustChange(Answers{LLMURL: server.URL}, true), "at the next start")
 	info, _ := os.Lstat(target)
 	if link, _ := os.Readlink(h.path(ConfigFile)); link != target || info.Mode() != 0o440 || int(info.Sys().(*syscall.Stat_t).Uid) != owner || slices.Contains(h.ran, reloadService) {
 		t.Error(link, info.Mode(), info.Sys(), h.ran)

@@ -107,15 +107,15 @@ func (p *Plan) printFindings(out io.Writer) {
 	if p.server.Size > 0 {
 		behind = append(behind, "messages up to "+config.Size(p.server.Size).String())
 	}
-	certificate := cmp.Or(a.TLSCert, "self-signed: senders take it, browsers warn")
+	certificate := cmp.Or(a.TLSCert, "self-signed: senders accept it, browsers warn")
 	if a.ACME == yes {
 		certificate = "from Let's Encrypt"
 	}
-	clamd := "none: viruses are not looked for (Debian: apt install clamav-daemon; once it runs: " + addClamd + ")"
+	clamd := "none: mail is not scanned for viruses (Debian: apt install clamav-daemon; once it runs: " + addClamd + ")"
 	if a.Clamd == no {
-		clamd = "none: viruses are not looked for"
+		clamd = "none: mail is not scanned for viruses"
 	} else if p.host.has(clamdProgram) {
-		clamd = "installed, not running yet: viruses are not looked for"
+		clamd = "installed, not running yet: mail is not scanned for viruses"
 	}
 	tagged := "has [SPAM] before its subject"
 	if p.server.isMicrosoft() {
@@ -126,9 +126,9 @@ func (p *Plan) printFindings(out io.Writer) {
 	fmt.Fprintf(w, "\nhost name\t%s\ndomains\t%s\nmail server\t%s\n", cmp.Or(p.hostname, "none found"), strings.Join(slices.Concat(p.domains, p.subdomains), ", "), cmp.Or(strings.Join(behind, ", "), "none found"))
 	if p.isBehind {
 		fmt.Fprintf(w, "its files\t%d virtual mailboxes, %d aliases; Postfix still checks recipients\n", p.postfix.mailboxes, p.postfix.aliases)
-		taken := fmt.Sprintf("%d addresses count as one person's; those for several, root, programs or other domains do not", len(p.listAliases()))
+		taken := fmt.Sprintf("%d imported, each for one mailbox", len(p.listAliases()))
 		if p.postfix.hidesAliases {
-			taken = "none is taken, as a table of them cannot be listed; import them under Settings"
+			taken = "none imported, as one of Postfix's alias tables cannot be listed; import them under Settings"
 		}
 		fmt.Fprintf(w, "aliases\t%s\n", taken)
 		fmt.Fprintf(w, "forwarding\tto other domains: %d of the addresses; their spam is quarantined instead of tagged\n", len(p.listForwarders()))

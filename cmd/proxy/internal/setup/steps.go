@@ -115,7 +115,7 @@ func (p *Plan) sortChecks(found []checked) (urgent string, notes []string, publi
 		}
 	}
 	if len(records) > 0 {
-		publish = "\nPublish these DNS records; \"sluice check-config --connect\" tells when they fit:\n" + formatCommands(records...)
+		publish = "\nPublish these DNS records; \"sluice check-config --connect\" checks them:\n" + formatCommands(records...)
 	}
 	return urgent, notes, publish
 }

@@ -54,7 +54,7 @@ func TestStoreIsAddedToEditedFiles(t *testing.T) {
 			if h.snapshot()[ConfigFile] != before[ConfigFile] || h.has(vaultKey) || h.has(stateDropIn) {
 				t.Error("the plan has changed the host")
 			}
-			wantWords(t, h.addStore("", true), "from the next start")
+			wantWords(t, h.addStore("", true), "at the next start")
 			after := h.snapshot()
 			if l := h.load(); len(l.Stores) != 1 || !l.HasVault() || l.Quarantine != c.quarantine || l.Reports.Keep == 0 || after[consoleSecret] != before[consoleSecret] {
 				t.Error(after[ConfigFile])

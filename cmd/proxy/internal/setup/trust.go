@@ -137,7 +137,7 @@ var relayTries, postmasterTries = []int{0, 1}, []int{2, 3, 4}
 
 // markTry makes an empty file for one of this week's tries at a server, in the first folder that takes it.
 func markTry(server string, tries []int, now time.Time, folders ...string) (mark string, err error) {
-	const usedUp = "the tries for these days are used up; to ask once more, remove %s"
+	const usedUp = "the limit on such tests is reached; to ask once more, remove %s"
 	year, week := now.UTC().ISOWeek()
 	sum := sha256.Sum256([]byte(server))
 	for _, folder := range folders {

@@ -319,7 +319,7 @@ func (e *exporter) text() (string, error) {
 		top["tenants"] = list
 	}
 	if len(top) == 0 {
-		return out.String() + "# Nobody has changed anything that the file could have.", nil
+		return out.String() + "# The console has no changes that can be exported.", nil
 	}
 	text, err := yaml.Marshal(quoted(map[string]any(top)))
 	return out.String() + string(text), err

@@ -27,9 +27,9 @@ func (s *Site) QuestionProblems() (all []problem.Problem) {
 		open[q.Tenant]++
 	}
 	for _, tenant := range slices.Sorted(maps.Keys(open))[:min(len(open), maxAsking)] {
-		what := "Is a returning address the same person?"
+		what := "Does a re-added or renamed address belong to the same person?"
 		if n := open[tenant]; n > 1 {
-			what = fmt.Sprintf("Are %d returning addresses the same people?", n)
+			what = fmt.Sprintf("Do %d re-added or renamed addresses belong to the same people?", n)
 		}
 		all = append(all, problem.Problem{
 			Code: problem.MailboxInDoubt, Subject: policy.TenantOwner + tenant, Tenant: tenant, What: what,

@@ -136,7 +136,7 @@ func Rehearse(ctx context.Context, conf *assemble.Loaded, stores []store.Store) 
 	for book.Incomplete() || book.Ready() != nil {
 		failing := book.Incomplete() && !slices.Contains(slices.Collect(maps.Values(book.Works())), true)
 		if failing || !pace.Sleep(ctx, 10*time.Millisecond) {
-			return nil, errors.New("no store has delivered what people have changed")
+			return nil, errors.New("the console's changes could not be read from any store")
 		}
 	}
 	if _, err := book.PolicyFrom(conf.Settings, conf.Policy); err != nil {
