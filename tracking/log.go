@@ -209,11 +209,11 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 		result.Pods = append(result.Pods, Pod{Name: name, OK: true, Since: time.UnixMilli(a.Since)})
 		searched, remembered = append(searched, a.Serials...), max(remembered, a.Since)
 		maps.Copy(repeated, a.Repeated)
-		if q.Count && (a.Forecasts != nil || q.MinScore == nil && q.MaxScore == nil) { // earlier versions count all scores
+		if q.Count && a.Kind == q.Kind && (a.Forecasts != nil || q.MinScore == nil && q.MaxScore == nil) { // earlier versions count all scores
 			result.addCounts(&a)
 			steps = append(steps, a.Steps)
 		}
-		result.Uncounted = result.Uncounted || q.Count && a.Forecasts == nil
+		result.Uncounted = result.Uncounted || q.Count && (a.Forecasts == nil || a.Kind != q.Kind)
 	}
 	sortPods(result.Pods)
 	if l.archive != nil {
@@ -271,6 +271,7 @@ func (l *Log) answerSearch(ctx context.Context, body []byte) []byte {
 	if err != nil {
 		return nil
 	}
+	a.Kind = q.Kind
 	text, err := json.Marshal(a)
 	if err != nil {
 		panic(err) // an answer has only numbers and bytes

@@ -35,6 +35,7 @@ type matcher struct {
 	hold, shadow bool
 	would        Ending
 	shown        []Ending
+	kind         string
 	depth        int
 	least, most  *float64 // scores
 	series       series   // where to search
@@ -57,7 +58,7 @@ const noWord = "\x00nosuchword"
 
 func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 	m := &matcher{limit: min(cmp.Or(max(q.Limit, 0), defaultLimit), maxLimit), until: 1<<63 - 1, hold: q.Hold, shadow: q.Shadow, count: q.Count}
-	m.would, m.shown, m.least, m.most = q.Would, q.Shown, q.MinScore, q.MaxScore
+	m.would, m.shown, m.kind, m.least, m.most = q.Would, q.Shown, q.Kind, q.MinScore, q.MaxScore
 	if len(q.IDs) == 0 {
 		m.depth = max(q.Depth, 0)
 	}
@@ -113,7 +114,7 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 	for _, p := range slices.Concat(m.to, m.from, m.any) {
 		m.addNeedles(nil, p)
 	}
-	m.broad = len(m.ids)+len(m.to)+len(m.from)+len(m.any)+len(m.words)+len(m.peers)+len(q.NotSubject) == 0 && m.least == nil && m.most == nil
+	m.broad = len(m.ids)+len(m.to)+len(m.from)+len(m.any)+len(m.words)+len(m.peers)+len(q.NotSubject)+len(q.Kind) == 0 && m.least == nil && m.most == nil
 	switch e := Ending(q.Verdict); e {
 	case Delivered, Marked, Held, Waiting, Refused:
 		m.ending = e
@@ -225,7 +226,7 @@ func (o *Outcome) trim() {
 
 // match reports whether an outcome matches, apart from its verdict.
 func (m *matcher) match(o *Outcome) bool {
-	if !m.hasScore(o) {
+	if !m.hasScore(o) || !m.hasKind(o) {
 		return false
 	}
 	for i := range m.from {

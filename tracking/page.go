@@ -49,6 +49,8 @@ type answer struct {
 	CountedSince, SearchedSince int64 `json:",omitempty"`
 	// Steps has the retries.Step of what was counted, in the form of encoding/binary. Another form needs another name.
 	Steps []byte `json:",omitempty"`
+	// Kind repeats Query.Kind. Pods up to 0.8.0 leave it out, and count mail of all kinds.
+	Kind string `json:",omitempty"`
 }
 
 // A page combines what all pods and stores have found.
@@ -73,7 +75,7 @@ func (p *page) add(a *answer) error {
 		d.read(e) // openSegment has checked it
 		at := position{d.at, d.id}
 		last = &at
-		if p.asked.hasForecast(&d.Outcome) && p.asked.hasScore(&d.Outcome) {
+		if p.asked.hasForecast(&d.Outcome) && p.asked.hasScore(&d.Outcome) && p.asked.hasKind(&d.Outcome) {
 			p.insert(at, d)
 		}
 	}

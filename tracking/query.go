@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/internal/parse/mailquery"
+	"sluice/internal/stats"
 )
 
 // A Query describes the mail to search for. All fields that are set must match.
@@ -51,6 +52,8 @@ type Query struct {
 	// Shown restricts the search to mail that is shown with one of these endings: Outcome.Would if there is one, and
 	// else Outcome.Ending.
 	Shown []Ending `json:",omitempty"`
+	// Kind restricts the search to mail that was stopped, or would have been, as spam, phishing, malware or by own_rules.
+	Kind string `json:",omitempty"`
 	// MinScore and MaxScore bound Outcome.Score; both count. Nil: no bound.
 	MinScore, MaxScore *float64 `json:",omitempty"`
 	// Judged restricts the search to mail whose content has come, and that is not Waiting. Pods of earlier versions ignore it.
@@ -86,7 +89,7 @@ type FieldError struct{ Field, Problem string }
 
 func (e *FieldError) Error() string { return e.Field + ": " + e.Problem }
 
-// ReadQuery parses the fields of a form or URL: q (see ParseQuery), rcpt, from, verdict, would, shown, min_score,
+// ReadQuery parses the fields of a form or URL: q (see ParseQuery), rcpt, from, verdict, would, shown, kind, min_score,
 // max_score, since, until, limit and next. A time is a date, an age such as "24h" or "7d", or as in RFC 3339; a
 // date in until includes that day. verdict may also be "all", or "shadow" for Query.Shadow. shown is a list with commas.
 // The caller sets Query.Owners. The error is a *FieldError.
@@ -116,6 +119,10 @@ func ReadQuery(form url.Values, now time.Time) (Query, error) {
 		default:
 			return Query{}, &FieldError{"shown", "write delivered, marked, held, waiting or refused, or several with commas"}
 		}
+	}
+	q.Kind = form.Get("kind")
+	if _, known := stats.KindNames[q.Kind]; q.Kind != "" && !known {
+		return Query{}, &FieldError{"kind", "write spam, phishing, malware or own_rules"}
 	}
 	for name, to := range map[string]**float64{"min_score": &q.MinScore, "max_score": &q.MaxScore} {
 		if text := strings.TrimSpace(form.Get(name)); text != "" {

@@ -212,7 +212,7 @@ func (c *Pages) findPosted(q *web.Call) (any, error) {
 	return found, nil
 }
 
-var searchFields = []string{"q", "rcpt", "from", "tenant", "verdict", "would", "shown", "min_score", "max_score", "near", copiesField, "since", "until", "limit", "next"}
+var searchFields = []string{"q", "rcpt", "from", "tenant", "verdict", "would", "shown", "kind", "min_score", "max_score", "near", copiesField, "since", "until", "limit", "next"}
 
 // numberFields are those of searchFields that may be numbers in JSON.
 var numberFields = []string{"min_score", "max_score", "near", "limit"}

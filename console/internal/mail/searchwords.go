@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
+	"sluice/internal/stats"
 	"sluice/internal/ui/language"
 	"sluice/tracking"
 )
@@ -76,6 +77,9 @@ func describeParties(l *language.Language, q tracking.Query) string {
 	}
 	if len(q.Words) > 0 {
 		parts = append(parts, l.Text("with “{1}”", web.Plain(strings.Join(q.Words, " "))))
+	}
+	if q.Kind != "" {
+		parts = append(parts, l.Text("counted under “{1}”", stats.KindTitles[stats.KindNames[q.Kind]]))
 	}
 	return strings.Join(parts, ", ")
 }

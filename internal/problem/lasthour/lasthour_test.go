@@ -108,7 +108,7 @@ func TestWhatCounts(t *testing.T) {
 
 func TestHeadlineQuotesTheCommonestRefusal(t *testing.T) {
 	var c Counter
-	const most = "Your server refused most mail of the last hour, mostly with "
+	const most = "Mail is flowing. Your server refused most mail of the last hour, mostly with "
 	c.Record(makeRecord(0, stream.Delivered, ""))
 	for i, step := range [][2]string{
 		{"554 5.7.1 Dismissal is banned", "Mail is flowing."},
