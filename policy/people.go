@@ -102,6 +102,21 @@ func (s *Snapshot) Released(to Mailbox, hold string) bool {
 	return s.people.Released(person, hold) || person != to && s.people.Released(to, hold)
 }
 
+// ReleasedDespite is Released for a message in which a virus scanner has made a finding: whoever released it must
+// have known of that rule. People that cannot tell are taken to have known.
+func (s *Snapshot) ReleasedDespite(to Mailbox, hold, rule string) bool {
+	people, ok := s.people.(informedPeople)
+	if !ok {
+		return s.Released(to, hold)
+	}
+	return people.ReleasedDespite(s.Person(to), hold, rule) || people.ReleasedDespite(to, hold, rule)
+}
+
+// informedPeople remember what virus scanners had found at a release.
+type informedPeople interface {
+	ReleasedDespite(to Mailbox, hold, rule string) bool
+}
+
 // Person returns the mailbox whose decisions apply to a recipient, as named in RCPT. For an alias
 // it is the mailbox that the alias stands for, and for ann+shop@ it is ann@, unless ann+shop@ has
 // settings of its own. An alias may have a detail, too. For a further address in a list of

@@ -67,6 +67,7 @@ type Held struct {
 	author   policy.Author
 	entry    *vault.Entry // nil: it is not in the vault
 	standing tenure.Standing
+	scanned  string // the antivirus rules, each after a space, of a message that a rule holds at its sender
 
 	withheld float64 // these two are of policy.Weight
 	sure     bool
@@ -125,6 +126,9 @@ func heldFor(o *tracking.Outcome, place int) (h Held, ok bool) {
 	switch cmp.Or(to.Verdict, o.Verdict) {
 	case "held":
 		h.LastAttempt = later(o.Time, o.Repeated)
+		if h.ByRule {
+			h.scanned = joinAntivirusRules(o.Findings)
+		}
 	case "quarantined": // it arrives only once, so each outcome is another message
 		h.ID, h.Where, keeps = policy.HoldKey(o.From, o.ID), "", listed
 	default:

@@ -382,7 +382,7 @@ func (d *Desk) mailboxOf(mailbox string) string {
 // isHeld sets a message's state, and reports whether the message is still to be listed.
 func (d *Desk) isHeld(h *Held) bool {
 	_, deleted := d.Records.Get(h.Rcpt, settings.Delete, h.ID)
-	_, released := d.Records.Get(h.Rcpt, settings.Release, h.ID)
+	release, released := d.Records.Get(h.Rcpt, settings.Release, h.ID)
 	_, asked := d.Records.Get(h.Rcpt, settings.Ask, h.ID)
 	listing := d.listed(h)
 	h.known = h.known || listing == policy.Allowed
@@ -391,7 +391,7 @@ func (d *Desk) isHeld(h *Held) bool {
 		return false
 	case h.entry != nil && !h.entry.Sent.IsZero():
 		h.State, h.Delivered = Released, h.entry.Sent
-	case released && h.entry == nil, listing == policy.Allowed && !h.ByRule && h.Where == AtSender:
+	case released && h.entry == nil && h.isForgivenBy(release), listing == policy.Allowed && !h.ByRule && h.Where == AtSender:
 		h.State = Released
 	case asked:
 		h.State = Asked

@@ -2,8 +2,11 @@ package quarantine
 
 import (
 	"context"
+	"strings"
 
+	"sluice/internal/filter/catalog"
 	"sluice/settings"
+	"sluice/tracking"
 )
 
 // A Person is someone who decides about a message.
@@ -88,6 +91,9 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 		a.Reply = sayStopped
 	}
 	changes = []settings.Change{{Owner: h.Rcpt, Kind: what, Name: h.ID, Value: "yes"}}
+	if what == settings.Release {
+		changes[0].Value += h.scanned
+	}
 	if what == settings.Delete && h.State == Released && h.entry == nil { // it may not have passed yet
 		changes = append(changes, settings.Change{Owner: h.Rcpt, Kind: settings.Release, Name: h.ID})
 	}
@@ -107,4 +113,24 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 		}
 	}
 	return a, changes
+}
+
+// joinAntivirusRules returns Held.scanned.
+func joinAntivirusRules(findings []tracking.Finding) (rules string) {
+	for _, f := range findings {
+		if catalog.Find(f.Rule).IsIn(catalog.Antivirus) && !strings.Contains(rules, f.Rule) {
+			rules += " " + f.Rule
+		}
+	}
+	return rules
+}
+
+// isForgivenBy reports whether all that virus scanners have found in the message was known at a release.
+func (h *Held) isForgivenBy(release settings.Record) bool {
+	for rule := range strings.FieldsSeq(h.scanned) {
+		if !strings.Contains(release.Value, rule) {
+			return false
+		}
+	}
+	return true
 }

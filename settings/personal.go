@@ -100,10 +100,13 @@ func digestIn(r record) *policy.Digest {
 
 // Released reports whether somebody has released a held message to a mailbox. hold is the
 // beginning of the message's key.
-func (p people) Released(to policy.Mailbox, hold string) bool {
+func (p people) Released(to policy.Mailbox, hold string) bool { return p.ReleasedDespite(to, hold, "") }
+
+// ReleasedDespite is Released for a release whose value names a rule.
+func (p people) ReleasedDespite(to policy.Mailbox, hold, rule string) bool {
 	now := p.now().UnixMicro()
 	for r, rest := p.recordsOf(to).next(); r.raw != nil && r.kind <= releaseNumber && hold != ""; r, rest = rest.next() {
-		if r.kind == releaseNumber && bytes.HasPrefix(r.name, []byte(hold)) && r.holds(now) {
+		if r.kind == releaseNumber && bytes.HasPrefix(r.name, []byte(hold)) && bytes.Contains(r.value, []byte(rule)) && r.holds(now) {
 			return true
 		}
 	}

@@ -45,7 +45,7 @@ const (
 	Servers     = "server"       // a domain or a tenant; Value: host:port, in the order in which they are tried, with blanks between
 	Admin       = "admin"        // a tenant; Name: an address, Value: "yes"
 	Helpdesk    = "helpdesk"     // the same
-	Release     = "release"      // a mailbox; Name: the key of held mail (policy.HoldKey), Value: "yes"; ends after 5 days
+	Release     = "release"      // a mailbox; Name: the key of held mail (policy.HoldKey), Value: "yes", then the antivirus rules that it forgives; ends after 5 days
 	Ask         = "ask"          // the same, 15 days; Value may be a note by the person who asks
 	Delete      = "delete"       // the same, 15 days
 )

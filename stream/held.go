@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/dedup"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -103,13 +104,31 @@ func (tx *transaction) lookUpReleases(stage policy.Stage) (changed bool) {
 	for i := range tx.to {
 		r, p := &tx.to[i], tx.setup.Policy
 		to := mailbox(tx.asked[r.asked].To)
-		// A release of a later version also begins with holdV1, but may be for another header.
-		released := p.Released(to, hold) || p.Released(to, holdV1) && !p.Released(to, holdV1+holdVersion[:1])
-		if released != r.released {
+		key, released := hold, p.Released(to, hold)
+		if !released {
+			// A release of a later version also begins with holdV1, but may be for another header.
+			key, released = holdV1, p.Released(to, holdV1) && !p.Released(to, holdV1+holdVersion[:1])
+		}
+		r.heldAgain = released && tx.hasNewVirus(stage, r, key)
+		if released = released && !r.heldAgain; released != r.released {
 			r.released, changed = released, true
 		}
 	}
 	return changed
+}
+
+// hasNewVirus reports whether a virus scanner keeps the message from a recipient by a finding that was not known at
+// the release with this key. The vault does not deliver such a message either.
+func (tx *transaction) hasNewVirus(stage policy.Stage, r *recipient, key string) bool {
+	p, c := tx.setup.Policy, tx.caseOfMessage(stage, r)
+	c.Released = false
+	return slices.ContainsFunc(c.Findings, func(f policy.Finding) bool {
+		if !catalog.Find(f.Rule).IsIn(catalog.Antivirus) {
+			return false
+		}
+		e := p.Effect(&c, &f)
+		return e.Action.Reroutes() && !e.Shadow && !p.ReleasedDespite(mailbox(tx.asked[r.asked].To), key, f.Rule)
+	})
 }
 
 // allHeld reports whether the message is held for all recipients.

@@ -20,6 +20,7 @@ type recipient struct {
 	scope     *policy.Scope    // the effective policy
 	personal  policy.Personal  // what the mailbox's owner has decided about the sender
 	released  bool             // the owner has released this message
+	heldAgain bool             // a virus scanner has found something since the release, which is void
 	welcomes  bool             // the owner has called such mail not spam; set only for a language model (consult.go)
 	report    bool             // of outgoing mail: it is one of our addresses for reports, so no rule applies
 	found     []policy.Finding // by modules about this recipient alone

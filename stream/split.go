@@ -90,7 +90,7 @@ func (tx *transaction) noteTurns(turnFor func(i int) turn) bool {
 	for i, t := range present {
 		to, m := &tx.to[i], tx.message
 		to.wait.hold = ""
-		if m.decided && m.judgements[i].d.Held {
+		if m.decided && m.judgements[i].d.Held && !to.heldAgain { // a void release must not end the wait
 			to.wait.hold = m.label.hold
 		}
 		all = tx.setWait(batch, tx.tenant, to.To, to.wait.again(t, slices.Index(order, t))) && all
