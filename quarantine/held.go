@@ -67,6 +67,7 @@ type Held struct {
 	author   policy.Author
 	entry    *vault.Entry // nil: it is not in the vault
 	standing tenure.Standing
+	content  uint32 // tracking.Outcome.Content
 	scanned  string // the antivirus rules, each after a space, of a message that a rule holds at its sender
 
 	withheld float64 // these two are of policy.Weight
@@ -111,7 +112,7 @@ func heldFor(o *tracking.Outcome, place int) (h Held, ok bool) {
 		ID: o.Hold, Time: o.Time, Rcpt: tracking.QuoteAddress(to.Address), Subject: shown(o.Subject, subjectSize), Sender: tracking.QuoteAddress(o.From),
 		Rule: cmp.Or(to.Rule, o.Rule), Score: cmp.Or(to.Score, o.Score), Size: o.Size, peer: o.Peer, author: authorOf(o),
 		ByRule: to.Weight.Least.Over(policy.Tag), State: Waiting, Where: AtSender, Mail: o.ID, subject: o.Subject,
-		withheld: to.Weight.Withheld, sure: to.Weight.Sure, MailingList: o.List,
+		withheld: to.Weight.Withheld, sure: to.Weight.Sure, MailingList: o.List, content: o.Content,
 	}
 	if to.Erased {
 		h.Subject, h.subject = "", ""

@@ -199,7 +199,7 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 	for _, h := range found.held {
 		switch {
 		case h.key() == t.key:
-			l.Held = d.withWarning(ctx, h)
+			l.Held = d.withWarning(ctx, d.follow(ctx, h))
 		case !t.lists(&h):
 		case h.State == Released:
 			l.decided = append(l.decided, h)
@@ -207,6 +207,7 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 			l.Others = append(l.Others, h)
 		}
 	}
+	l.Others = slices.DeleteFunc(l.Others, func(h Held) bool { return h.ID == l.Held.ID }) // the digest may have listed both entries
 	d.warnOfReports(ctx, forPage, l.Others)
 	if place := l.chooseOthers(&t, d.Site.Plan(t.mailbox)); l.Sure > 0 {
 		l.SurePath = d.pathToSure(t, place)

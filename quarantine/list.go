@@ -95,6 +95,7 @@ func (d *Desk) ListPage(ctx context.Context, q Query) (p Page, err error) {
 	} else {
 		p, err = d.listTracked(ctx, q)
 	}
+	p.Held = d.followAll(ctx, p.Held)
 	d.warnOfReports(ctx, forPage, p.Held)
 	return p, err
 }
@@ -208,7 +209,7 @@ func isFrom(address, given string) bool {
 }
 
 // Get returns the message with this id that is held for a mailbox. The error may be ErrGone or
-// ErrUnknown, or one of the vault.
+// ErrUnknown, or one of the vault. A message that has moved from its sender into the vault is returned with its new id.
 func (d *Desk) Get(ctx context.Context, mailbox, id string) (Held, error) {
 	if d.isStoredFor(d.Site.Mailbox(mailbox), id) {
 		return d.GetStored(ctx, string(vault.Held), mailbox, id)
@@ -219,7 +220,7 @@ func (d *Desk) Get(ctx context.Context, mailbox, id string) (Held, error) {
 	}
 	for _, h := range all {
 		if h.ID == id {
-			return d.withWarning(ctx, h), nil
+			return d.withWarning(ctx, d.follow(ctx, h)), nil
 		}
 	}
 	if !whole {

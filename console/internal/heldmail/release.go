@@ -221,7 +221,7 @@ func (c *Pages) treatByLink(q *web.Call, page *releasePage, held quarantine.Held
 		return err
 	}
 	c.reopen(q, page, held)
-	page.Decided = Decided{&answer, act, held.IsStored(), held.Stopped}
+	page.Decided = Decided{&answer, act, now.IsStored(), now.Stopped}
 	return nil
 }
 
