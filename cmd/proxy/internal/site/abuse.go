@@ -2,13 +2,11 @@ package site
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"sluice/console"
 	"sluice/internal/filter/abuse"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 // A GuardSite implements abuse.Site and console.Suspensions.
@@ -25,22 +23,7 @@ func (s GuardSite) Effect(scope *policy.Scope, f *policy.Finding) abuse.Effect {
 	return abuse.Stops
 }
 
-// Admins returns those of the tenant. If it has none, it returns those of all tenants, or else the operators.
-func (s GuardSite) Admins(tenant string) []string {
-	for _, name := range []string{tenant, ""} {
-		t, _ := s.Tenant(name)
-		all := slices.Clone(t.Admins)
-		if name == tenant { // who is appointed at the top level has no role in other tenants
-			for _, r := range s.book.Of(policy.TenantOwner+name, settings.Admin) {
-				all = append(all, r.Name)
-			}
-		}
-		if len(all) > 0 {
-			return slices.Compact(slices.Sorted(slices.Values(all)))
-		}
-	}
-	return s.Operators()
-}
+func (s GuardSite) Admins(tenant string) []string { return s.ListNotified(tenant) }
 
 func (s GuardSite) Renew(ctx context.Context) error {
 	err := s.Parts.Guard.Renew(ctx)

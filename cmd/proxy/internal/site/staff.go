@@ -50,3 +50,16 @@ func (s *Site) ListLockedOut() []string {
 		return !found
 	})
 }
+
+// ListNotified returns who is mailed about a tenant's users: its admins, or else those of all tenants, or else the operators.
+func (s *Site) ListNotified(tenant string) []string {
+	if t, exists := s.Tenant(tenant); exists {
+		if own := s.listAdmins(t); len(own) > 0 {
+			return own
+		}
+	}
+	if top, _ := s.Tenant(""); len(top.Admins) > 0 { // only the file gives a role in all tenants
+		return slices.Compact(slices.Sorted(slices.Values(top.Admins)))
+	}
+	return s.Operators()
+}
