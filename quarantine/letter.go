@@ -54,6 +54,7 @@ type row struct {
 	Actions      []action
 	ListNotes    []string // about those of them that are for a whole mailing list
 	Phishing     bool
+	Asks         bool // its reader can only ask for the message
 }
 
 // An action is a link in a row.
@@ -71,7 +72,7 @@ func (r row) Author() string { return strings.TrimSpace(r.Name + " <" + r.Addres
 // Lead returns the first paragraph, for HTML or for text.
 func (l *letter) Lead(isHTML bool) string {
 	again, want := "To try again, open its link.", "If you want one of these messages, open its link."
-	if isHTML && slices.ContainsFunc(l.Rows, func(r row) bool { return !r.Phishing }) {
+	if isHTML && slices.ContainsFunc(l.Rows, func(r row) bool { return !r.Phishing && !r.Asks }) {
 		again, want = "To try again, press Deliver.", "If you want one of these messages, press Deliver."
 	}
 	rows := len(l.Rows) + len(l.Groups[0].Rows) + len(l.Groups[1].Rows)
@@ -164,6 +165,7 @@ func (d *Desk) letter(g *digest, to string) *letter {
 		switch r := l.makeRow(h, sealed, &g.plan); {
 		case !h.short:
 			r.Actions, r.ListNotes = d.listActions(l, h.Held, sealed, mayList)
+			r.Asks = d.mustAsk(h.Held)
 			l.Rows = append(l.Rows, r)
 		case h.Phishing:
 			phishing.Rows = append(phishing.Rows, r)
@@ -219,7 +221,9 @@ func (d *Desk) listActions(l *letter, h *Held, sealed string, mayList bool) (all
 			all = append(all, action{name, l.URL + a.Path(sealed)})
 		}
 	}
-	add(!h.Phishing, l.Text("Deliver"), backend.Deliver)
+	asks := d.mustAsk(h)
+	add(!h.Phishing && asks, l.Text("Ask for this message"), backend.Deliver)
+	add(!h.Phishing && !asks, l.Text("Deliver"), backend.Deliver)
 	add(allow != "", l.Text("Allow and deliver"), backend.AllowAndDeliver)
 	add(allow != "", l.Text("Allow"), backend.Allow)
 	add(block != "", l.Text("Block"), backend.Block)

@@ -209,8 +209,8 @@ func TestDigestHasOnlyLinksThatWork(t *testing.T) {
 		change   func(*tracking.Outcome)
 		listless bool
 	}{
-		"Deliver Block": {change: func(o *tracking.Outcome) { o.To[0].Weight.Least = policy.Quarantine }},
-		"Deliver":       {change: func(*tracking.Outcome) {}, listless: true},
+		"Ask for this message Block": {change: func(o *tracking.Outcome) { o.To[0].Weight.Least = policy.Quarantine }},
+		"Deliver":                    {change: func(*tracking.Outcome) {}, listless: true},
 	} {
 		w := newWorld(t, clockAt(at("15 08:00")))
 		w.hold(at("14 09:14"), ann, "Offer", c.change)

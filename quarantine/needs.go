@@ -25,6 +25,7 @@ type needs struct {
 	advising advisingSite           // may be nil
 	reports  backend.ReportedCopies // may be nil
 	signOuts backend.SignOuts       // may be nil
+	requests backend.Requests       // may be nil
 	site     backend.DeskSite
 	records  fullRecords
 	pods     fullPods
@@ -53,6 +54,7 @@ func needsOf(c Config) (n needs) {
 	n.advising, _ = c.Site.(advisingSite)
 	n.reports, _ = c.Site.(backend.ReportedCopies)
 	n.signOuts, _ = c.Site.(backend.SignOuts)
+	n.requests, _ = c.Site.(backend.Requests)
 	var full bool
 	if n.site, full = c.Site.(backend.DeskSite); !full {
 		n.site = plainSite{c.Site}

@@ -24,6 +24,7 @@ const (
 	sayReleased  = "It will arrive when the sender’s server tries again, mostly within half an hour."
 	sayStopped   = "Its sender seems to have stopped trying. If you want the message, ask the sender to send it again."
 	sayAsked     = "Your mail administrator has been asked, and will decide."
+	sayUnheard   = "It is still held. Ask the people who run your mail server."
 	sayElsewhere = "It is in the mailbox for held mail. Whoever reads that mailbox can forward it."
 	sayDeleted   = "Its sender will be told in some days that it did not arrive."
 	sayGone      = "It will not be delivered."
@@ -63,7 +64,7 @@ func (d *Desk) Decide(ctx context.Context, who Person, mailbox, id, what string,
 // Propose is Decide for a caller who saves the changes himself. The Answer is true once he has, except for
 // a message in the vault: that needs CarryOut.
 func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, changes []settings.Change) {
-	if what == settings.Release && (h.Where != AtSender && h.entry == nil || h.ByRule && !who.Staff) {
+	if what == settings.Release && (h.isElsewhere() || h.ByRule && !who.Staff) {
 		if who.Staff {
 			return Answer{State: h.State, Reply: sayElsewhere}, nil
 		}
@@ -84,6 +85,8 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 		a = Answer{State: Deleted, Reply: sayGone}
 	case h.State == Released:
 		a = Answer{State: Released, Reply: sayReleased}
+	case d.requests != nil && !d.requests.IsHeard(h.Rcpt):
+		a = Answer{State: Asked, Reply: sayUnheard}
 	default:
 		a = Answer{State: Asked, Reply: sayAsked}
 	}
@@ -113,6 +116,14 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 		}
 	}
 	return a, changes
+}
+
+// isElsewhere reports whether the message is in a quarantine mailbox, from which nobody can release it.
+func (h *Held) isElsewhere() bool { return h.Where != AtSender && h.entry == nil }
+
+// mustAsk reports whether its recipient can only ask for a message.
+func (d *Desk) mustAsk(h *Held) bool {
+	return h.ByRule || h.isElsewhere() || d.requests != nil && !d.requests.MayRelease(h.Rcpt)
 }
 
 // joinAntivirusRules returns Held.scanned.

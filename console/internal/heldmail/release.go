@@ -55,6 +55,12 @@ func (v *view) LinkAsks(h quarantine.Held) bool {
 	return v.pages.Asks(holderOf(v.Data.(*releasePage).Link), h)
 }
 
+// ReplyToRequest returns what a person is told who has asked for a message.
+func (v *view) ReplyToRequest(h quarantine.Held) string {
+	answer, _ := v.pages.desk().Propose(quarantine.Person{}, h, settings.Ask, quarantine.Options{})
+	return answer.Reply
+}
+
 // Offers reports whether a link's page has a button for an action and a message.
 func (v *view) Offers(h quarantine.Held, a backend.LinkAction) bool {
 	return v.pages.offers(v.Data.(*releasePage).Link, h, a)

@@ -18,6 +18,14 @@ type ListRights interface {
 	MayList(mailbox string) bool
 }
 
+// Requests says who has to ask for held mail, and whether anybody hears of it.
+type Requests interface {
+	// MayRelease reports whether the user of a mailbox may release what is held for its score.
+	MayRelease(mailbox string) bool
+	// IsHeard reports whether there are staff to mail about a mailbox's requests.
+	IsHeard(mailbox string) bool
+}
+
 // An Announcer says whether mail that waits with its sender gets digests outside the planned times.
 type Announcer interface {
 	EarlyDigests() bool

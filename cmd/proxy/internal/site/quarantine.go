@@ -90,10 +90,21 @@ func (s *Site) Plan(owner string) quarantine.Plan {
 func (s *Site) EarlyDigests() bool { return s.conf().EarlyDigests }
 
 // MayList implements backend.ListRights.
-func (s *Site) MayList(mailbox string) bool {
+func (s *Site) MayList(mailbox string) bool { return s.hasRight(mailbox, "lists") }
+
+// MayRelease implements backend.Requests.
+func (s *Site) MayRelease(mailbox string) bool { return s.hasRight(mailbox, "release") }
+
+// IsHeard implements backend.Requests.
+func (s *Site) IsHeard(mailbox string) bool {
+	tenant, _ := s.TenantOf(policy.DomainOf(mailbox))
+	return len(s.ListNotified(tenant)) > 0
+}
+
+func (s *Site) hasRight(mailbox, right string) bool {
 	tenant, _ := s.TenantOf(policy.DomainOf(mailbox))
 	t := s.section(tenant)
-	return t != nil && slices.Contains(s.withProvided(t).May.Users, "lists")
+	return t != nil && slices.Contains(s.withProvided(t).May.Users, right)
 }
 
 // leavesTenant reports whether a mailbox's digest would reach another tenant through an alias that
