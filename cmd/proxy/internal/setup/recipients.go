@@ -95,6 +95,10 @@ const postmastersWait = 30 * time.Second
 // offerPostmasters returns one server's refusals, except for "no such mailbox": many domains have no postmaster.
 func offerPostmasters(ctx context.Context, servers *upstream.Servers, settings *upstream.Settings, server string, domains []routedDomain) (found []RecipientProblem) {
 	began := time.Now()
+	lastRefusal := func(d routedDomain) string { return findRefusal(server, wire.PathOf("postmaster", d.name)) }
+	if i := slices.IndexFunc(domains, func(d routedDomain) bool { return lastRefusal(d) != "" }); i > 0 {
+		domains[0], domains[i] = domains[i], domains[0] // so that one try shows a repair
+	}
 	for i, d := range domains {
 		to := "postmaster@" + d.name
 		if time.Since(began) > postmastersWait {
@@ -102,7 +106,11 @@ func offerPostmasters(ctx context.Context, servers *upstream.Servers, settings *
 		}
 		reply, err := offerRecipient(ctx, servers, settings, d.route, wire.PathOf("postmaster", d.name), postmasterTries)
 		if err != nil {
-			return append(found, RecipientProblem{server, to, true, explainSilence("whether it accepts mail for "+d.name, err)})
+			text, refusal := explainSilence("whether it accepts mail for "+d.name, err), lastRefusal(d)
+			if refusal != "" {
+				text = fmt.Sprintf("at the last try it refused %s with %q. This time %s", to, refusal, text)
+			}
+			return append(found, RecipientProblem{server, to, refusal == "", text})
 		}
 		if reply.Class() == 2 || bounce.IsNoMailbox(reply, bounce.AtRCPT) {
 			continue
