@@ -50,7 +50,7 @@ func openKeeper(conf site.Config, stores *storage, pod *pod, began time.Time, ta
 	}
 	own := pod.reportKeys()
 	seed, _ := binary.Append(nil, binary.BigEndian, own[0]) // the size is fixed
-	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister, numbering.WebhookRegister, numbering.OutageRegister, numbering.UsedKeyRegister}
+	kinds := []byte{numbering.ListRegister, numbering.VoteRegister, numbering.SuspensionRegister, numbering.NoticeRegister, numbering.WebhookRegister, numbering.OutageRegister, numbering.UsedKeyRegister, numbering.FeedbackRegister}
 	k := &keeper{pod: pod, log: log}
 	k.registers = persist.NewRegisters(persist.Config{
 		Stores: stores.Set, Keys: stores.keys, Memory: pod.Peer, View: pod.view, Log: log, Now: stores.clock.Earliest,

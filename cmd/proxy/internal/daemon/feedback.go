@@ -1,0 +1,34 @@
+package daemon
+
+import (
+	"context"
+	"time"
+
+	"sluice/cmd/proxy/internal/process"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
+	"sluice/internal/problem/feedback"
+	"sluice/quarantine"
+	"sluice/store/seal"
+	"sluice/tracking"
+)
+
+// openFeedback has staff mailed about their users' requests and reports.
+func openFeedback(m *staffMailer, held *quarantine.Desk, mail *tracking.Log, pod *pod, keeper *keeper, keys seal.Keys, phase *phase) service {
+	here := m.site
+	s := &feedback.Sender{
+		Source: feedback.Source{Book: here.Book(), Reports: pod.reports, TenantOf: here.TenantOf, GetHeld: held.Get, Search: mail.Search},
+		Pods:   pod.Peer, Keys: keys, Readers: here.ListNotified, Now: time.Now, Began: time.Now(),
+		Keep: func(ctx context.Context, w persist.Write) { keeper.keep(ctx, numbering.FeedbackRegister, w) },
+		Send: func(ctx context.Context, to string, n feedback.Notice) bool {
+			return m.send(ctx, to, "["+here.State().Setup.Hostname+"] "+n.Subject(), []byte(n.Text(here.URL())), nil).Class() != 4
+		},
+	}
+	return service{run: phase.whileServing(func(ctx context.Context) {
+		process.Every(ctx, feedback.Interval, func() {
+			if keeper.checkRead() == nil && !here.Book().Incomplete() && !phase.stopping.Load() {
+				s.Round(ctx)
+			}
+		})
+	})}
+}

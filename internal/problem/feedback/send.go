@@ -1,0 +1,153 @@
+// Package feedback mails staff what their users tell them: requests for quarantined mail, and delivered mail that
+// several have reported as spam.
+//
+// Both are read from the records that exist anyway. A register for each reader says until when he was told. Nothing here
+// is a problem of the status, or any user could trip the monitoring.
+package feedback
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"time"
+
+	"sluice/cluster"
+	"sluice/internal/cluster/numbering"
+	"sluice/internal/cluster/persist"
+	"sluice/internal/cluster/shard"
+	"sluice/store/seal"
+)
+
+const (
+	// Interval is how often to call Round.
+	Interval = 5 * time.Second
+	// slot is how long one pod has the work: 30 s. It moves on, as a pod of 0.8.0 would never do it.
+	slot = 30 * time.Second
+	// spread is the time in which all pods learn of a record or a register: 10 s.
+	spread = 10 * time.Second
+	// pause lies between two notices to one reader: 30 minutes, so three cover any hour.
+	pause = 30 * time.Minute
+	// retryPause follows a notice that was deferred, or whose pod died: 5 minutes.
+	retryPause = 5 * time.Minute
+	// reach is the age of the oldest item that is still told: 5 days, as long as a mail server would try.
+	reach = 5 * 24 * time.Hour
+	// life is that of a register: 30 days.
+	life = 30 * 24 * time.Hour
+)
+
+// Pods are this pod and the others, with their registers. *cluster.Peer implements it.
+type Pods interface {
+	Members() []cluster.Member
+	Lookup(ctx context.Context, kind byte, key [16]byte) (value []byte, ok bool, err error)
+	Save(ctx context.Context, kind byte, key [16]byte, value []byte, life time.Duration) error
+}
+
+// A Sender is one pod's part. All fields are required.
+type Sender struct {
+	Source
+	Pods    Pods
+	Keys    seal.Keys
+	Readers func(tenant string) []string
+	// Send reports whether the mail need not be sent again.
+	Send func(ctx context.Context, to string, n Notice) bool
+	// Keep has the stores keep a change of a register.
+	Keep  func(context.Context, persist.Write)
+	Now   func() time.Time
+	Began time.Time // when this process started
+
+	last time.Time // the last slot that Round has seen
+}
+
+// A progress is the value of a register, big-endian, in microseconds since 1970. A later version may append more.
+type progress struct {
+	Told int64 // items up to this time need no notice
+	Next int64 // the register is left alone until this time
+}
+
+// everybody is the reader whose progress holds for all. It has the first start of a version that sends these notices.
+const everybody = ""
+
+// Round sends the notices that are due.
+func (s *Sender) Round(ctx context.Context) {
+	now, pods := s.Now(), shard.Ready(s.Pods.Members())
+	begin := now.Truncate(slot)
+	if begin.Equal(s.last) {
+		return
+	}
+	s.last = begin
+	since, err := s.findBeginning(ctx, now)
+	if err != nil || pods.Rank(pods[0], fmt.Sprint("feedback ", begin.Unix()), shard.XXH3) > 0 {
+		return
+	}
+	until, byReader := now.Add(-spread).UnixMicro(), map[string][]item{}
+	for tenant, items := range s.listItems(now.Add(-reach)) {
+		items = slices.DeleteFunc(items, func(i item) bool { return i.time <= since || i.time > until })
+		for _, to := range s.Readers(tenant) {
+			byReader[to] = append(byReader[to], items...)
+		}
+	}
+	for to, items := range byReader {
+		if ctx.Err() != nil || s.Now().Sub(begin) > slot-spread { // the next pod has to know what this one has begun
+			return
+		}
+		s.tell(ctx, to, items, until)
+	}
+}
+
+// findBeginning returns the time up to which nothing is told, so that an upgrade brings no notice of old things.
+func (s *Sender) findBeginning(ctx context.Context, now time.Time) (int64, error) {
+	p, err := s.read(ctx, everybody)
+	if err != nil || now.UnixMicro() < p.Next {
+		return p.Told, err
+	}
+	if p.Told == 0 {
+		p.Told = s.Began.UnixMicro()
+	}
+	return p.Told, s.write(ctx, everybody, progress{p.Told, now.Add(reach).UnixMicro()}) // before it expires
+}
+
+// tell sends a reader one notice about the items that are new to him and still open.
+func (s *Sender) tell(ctx context.Context, to string, items []item, until int64) {
+	now := s.Now()
+	p, err := s.read(ctx, to)
+	items = slices.DeleteFunc(items, func(i item) bool { return i.time <= p.Told })
+	if err != nil || len(items) == 0 || now.UnixMicro() < p.Next {
+		return
+	}
+	if s.write(ctx, to, progress{p.Told, now.Add(retryPause).UnixMicro()}) != nil { // keeps other pods away
+		return
+	}
+	done := progress{Told: until}
+	if n := countOpen(ctx, items); n.Requests+len(n.Waves) > 0 {
+		if ctx.Err() != nil || !s.Send(ctx, to, n) {
+			return
+		}
+		done.Next = now.Add(pause).UnixMicro()
+	}
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), spread) // or a stop would repeat the notice
+	defer cancel()
+	_ = s.write(last, to, done) // the stores have it all the same
+}
+
+func (s *Sender) read(ctx context.Context, reader string) (p progress, err error) {
+	value, found, err := s.Pods.Lookup(ctx, numbering.FeedbackRegister, s.keyOf(reader))
+	if found {
+		_, err = binary.Decode(value, binary.BigEndian, &p)
+	}
+	return p, err
+}
+
+func (s *Sender) write(ctx context.Context, reader string, p progress) error {
+	key := s.keyOf(reader)
+	value, _ := binary.Append(nil, binary.BigEndian, p) // the size is fixed
+	soon, cancel := context.WithTimeout(ctx, spread/2)  // a slow store gets it later
+	defer cancel()
+	s.Keep(soon, persist.Write{Key: key, Value: value, Life: life})
+	return s.Pods.Save(ctx, numbering.FeedbackRegister, key, value, life)
+}
+
+func (s *Sender) keyOf(reader string) [16]byte {
+	sum := s.Keys.Hash("feedback 1", reader)
+	return [16]byte(sum[:16])
+}
