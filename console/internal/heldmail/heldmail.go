@@ -76,6 +76,12 @@ func (m Mail) Entries(h quarantine.Held) (allow, block string) {
 	return m.c.desk().AllowEntry(h), m.c.desk().BlockEntry(h)
 }
 
+// proposeRequest returns the answer to a request for a message, and changes nothing.
+func (m Mail) proposeRequest(h quarantine.Held) quarantine.Answer {
+	answer, _ := m.c.desk().Propose(quarantine.Person{}, h, settings.Ask, quarantine.Options{})
+	return answer
+}
+
 // decide carries out a decision about a message that Get or open has returned.
 func (m Mail) decide(q *web.Call, h quarantine.Held, act string, o quarantine.Options) (quarantine.Answer, error) {
 	answer, err := m.carryOut(q, h, act, o)

@@ -57,8 +57,7 @@ func (v *view) LinkAsks(h quarantine.Held) bool {
 
 // ReplyToRequest returns what a person is told who has asked for a message.
 func (v *view) ReplyToRequest(h quarantine.Held) string {
-	answer, _ := v.pages.desk().Propose(quarantine.Person{}, h, settings.Ask, quarantine.Options{})
-	return answer.Reply
+	return v.pages.MailFor(nil).proposeRequest(h).Reply
 }
 
 // Offers reports whether a link's page has a button for an action and a message.
