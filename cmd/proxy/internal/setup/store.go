@@ -123,7 +123,7 @@ func (c *Addition) describeStore(old, next *assemble.Loaded) (lines []string) {
 	case next.Quarantine != old.Quarantine:
 		return append(lines, "Quarantined mail will be stored in the vault, and a release delivers it at once. A tenant's own choice of quarantine stays.",
 			"Mail that now waits at its sender is delivered at its next attempt if it is released by then. Otherwise it moves to the vault,",
-			"and is listed twice for up to 5 days. Only the newer entry delivers it; the link in an earlier digest does not.")
+			"and its new entry replaces the old one.")
 	case next.HasVault():
 		return append(lines, `The quarantine stays as it is. For the vault to take that mail, write "quarantine: vault".`)
 	}

@@ -36,7 +36,7 @@ func TestStoreIsAddedToEditedFiles(t *testing.T) {
 		edits            []string
 		quarantine, says string
 	}{
-		"unedited":      {nil, "vault", "listed twice"},
+		"unedited":      {nil, "vault", "replaces the old one"},
 		"CRLF":          {[]string{"\n", "\r\n"}, "vault", "Training examples are stored"},
 		"own sections":  {[]string{at, "stores: []\nlearned:\n    keep: false # no\nreports: {}\n" + at}, "vault", "still lose the training examples"},
 		"quoted":        {[]string{"quarantine: sender", `quarantine: "sender" # ours`}, "vault", "in the vault"},

@@ -100,10 +100,9 @@ func checkRelaying(ctx context.Context, servers *upstream.Servers, settings *ups
 // offerRecipient returns the reply of the route's one server to a recipient. A refusal uses up one of tries, except at a
 // provider, which runs no fail2ban, or if tries is nil. The error is a *wire.ReplyError, or that of markTry.
 func offerRecipient(ctx context.Context, servers *upstream.Servers, settings *upstream.Settings, rt *policy.Route, to wire.Path, tries []int) (_ wire.Reply, err error) {
-	mark := ""
-	if server := rt.Servers[0].Address; tries != nil && hosted.Find(server, rt.TLSName) == hosted.None {
-		// A read-only container can write only to the second folder.
-		if mark, err = markTry(server, tries, time.Now(), os.TempDir(), "/dev/shm"); err != nil {
+	mark, server := "", rt.Servers[0].Address
+	if tries != nil && hosted.Find(server, rt.TLSName) == hosted.None {
+		if mark, err = markTry(server, tries, time.Now(), listMarkFolders()...); err != nil {
 			return wire.Reply{}, err
 		}
 	}
@@ -114,6 +113,9 @@ func offerRecipient(ctx context.Context, servers *upstream.Servers, settings *up
 	replies, err := delivery.Open(ctx, []wire.Rcpt{{To: to}})
 	if err != nil {
 		return wire.Reply{}, &wire.ReplyError{Reply: wire.ReplyFor(err), Err: err}
+	}
+	if mark != "" && !to.Same(foreigner) {
+		noteReply(filepath.Dir(mark), server, to, replies[0])
 	}
 	if mark != "" && replies[0].Class() == 2 {
 		_ = os.Remove(mark) // else there is one try less

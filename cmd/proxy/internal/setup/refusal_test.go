@@ -1,0 +1,41 @@
+package setup
+
+import (
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"sluice/internal/testkit/smtptest"
+)
+
+func TestRefusalStandsUntilTheServerAnswersOtherwise(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	var isRepaired atomic.Bool
+	s := &smtptest.Server{Hook: func(c smtptest.Command) (a smtptest.Answer) {
+		switch {
+		case strings.Contains(c.Line, "postmaster@y.test"): // uses up tries too
+			a.Reply = "550 No such user"
+		case strings.Contains(c.Line, "postmaster@z.test") && !isRepaired.Load():
+			a.Reply = wrongConnector
+		}
+		return a
+	}}
+	(&fakeHost{t: t}).startServer(s)
+	var got []RecipientProblem
+	for run := range 5 {
+		if got, _ = checkRecipients(t, s.Addr(), ""); len(got) != 1 || got[0].Works || !strings.Contains(got[0].Problem, wrongConnector) {
+			t.Fatalf("run %d: %v", run, got)
+		}
+	}
+	isRepaired.Store(true)
+	_, mark, _ := strings.Cut(got[0].Problem, "remove ")
+	if err := os.Remove(mark); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		if got, _ = checkRecipients(t, s.Addr(), ""); len(got) > 0 && !got[0].Works {
+			t.Errorf("after the repair: %v", got)
+		}
+	}
+}
