@@ -49,10 +49,13 @@ func (t *Tracker) Record(rec *stream.Record) {
 func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 	s.text = s.text[:0]
 	to, findings, excused := s.outcome.To[:0], s.outcome.Findings[:0], s.outcome.Excused[:0]
-	tenant := rec.Tenant // empty if no server was asked about a recipient
+	tenant := rec.Tenant // empty if no server was asked about a recipient, and for the main organisation
+	isOwned := slices.ContainsFunc(rec.Recipients, func(r stream.RecordRecipient) bool { return r.Code/100 == 2 && r.Tenant == tenant })
 	for i := range rec.Recipients {
 		r := &rec.Recipients[i]
-		tenant = cmp.Or(tenant, r.Tenant)
+		if !isOwned {
+			tenant = cmp.Or(tenant, r.Tenant)
+		}
 		to = append(to, tracking.Recipient{
 			Address: s.address(r.To), Tenant: r.Tenant, Code: r.Code, Verdict: string(r.Verdict), Rule: r.Rule, Score: r.Score, Weight: r.Weight,
 		})
