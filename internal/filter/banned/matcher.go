@@ -12,9 +12,10 @@ import (
 // A matcher finds the entries of one list. Matchers are kept by the sum of their list, so a change builds only the
 // list that it is in.
 type matcher struct {
-	words *leak.WordList  // nil: the list has links
-	hosts map[string]int  // the index of each entry
-	paged map[string]bool // the hosts of which single pages are entries
+	words   *leak.WordList  // nil: the list has links
+	hosts   map[string]int  // the index of each entry
+	paged   map[string]bool // the hosts of which single pages are entries
+	queried map[string]bool // the entries that have a query, without it
 }
 
 const (
@@ -30,14 +31,18 @@ func buildMatcher(l *banlist.List) (*matcher, int) {
 		words := leak.NewWordList(l.Entries)
 		return &matcher{words: words}, words.CountOctets()
 	}
-	m := &matcher{hosts: make(map[string]int, len(l.Entries)), paged: map[string]bool{}}
+	m := &matcher{hosts: make(map[string]int, len(l.Entries)), paged: map[string]bool{}, queried: map[string]bool{}}
 	for i, entry := range l.Entries {
 		m.hosts[entry] = i
 		if host, isPage := banlist.HostOfPage(entry); isPage {
 			m.paged[host] = true
+			_, rest, _ := strings.Cut(entry, "/")
+			if path, _, hasQuery := strings.Cut(rest, "?"); hasQuery {
+				m.queried[banlist.NamePage(host, path)] = true
+			}
 		}
 	}
-	return m, linkOctets * (len(m.hosts) + len(m.paged))
+	return m, linkOctets * (len(m.hosts) + len(m.paged) + len(m.queried))
 }
 
 // findLink returns the index of the entry that bans a link.
@@ -49,9 +54,12 @@ func (m *matcher) findLink(link filter.Link) (entry int, is bool) {
 	}
 	_, address, _ := strings.Cut(link.URL, "://")
 	_, rest, _ := strings.Cut(address, "/")
-	if entry, is = find(banlist.NamePage(host, "/"+rest)); is {
-		return entry, is
+	path, _, _ := strings.Cut(rest, "?")
+	page := banlist.NamePage(host, path)
+	if m.queried[page] { // else the query, which a sender can make long, need not be read
+		if entry, is = find(banlist.NamePage(host, rest)); is {
+			return entry, is
+		}
 	}
-	path, _, _ := strings.Cut(rest, "?") // an entry without a query bans the page with any
-	return find(banlist.NamePage(host, "/"+path))
+	return find(page) // an entry without a query bans the page with any
 }
