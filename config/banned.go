@@ -19,7 +19,7 @@ func (l *File) banned(c *bannedSection, path string) (all banlist.Entries) {
 		}
 		kind, entries := &banlist.Kinds[k], all.Of(banlist.Kind(k))
 		l.ReadEntries(func(text string) error {
-			entry, doubt, err := pastedlink.ReadEntry(banlist.Kind(k), text)
+			entry, doubt, err := pastedlink.ReadFileEntry(banlist.Kind(k), text)
 			if err == nil {
 				*entries = append(*entries, entry)
 			}

@@ -21,6 +21,7 @@ func TestPastedLinksAreUnwrappedOrAskedAbout(t *testing.T) {
 		{shared + "\nlure.test", "", "", "", `value="` + page + `" checked`},
 		{"bit.ly", "", "", "", "also good mail"},
 		{"https://protect-eu.mimecast.com/s/a", "", "", "", "hides where it leads"},
+		{unclear, "", "", "", `value="click.test" checked`},
 		{unclear, "", "", "", "All links to <bdi>lure.test</bdi>"},
 		{shared + "\nlure.test", "ban " + page, page, "lure.test " + page, "Saved"},
 		{shared, "ban " + page, "bit.ly", "bit.ly", "Links to <bdi>bit.ly</bdi> are banned."},

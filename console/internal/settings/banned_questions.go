@@ -49,8 +49,13 @@ func (c *Pages) chooseLink(q *web.Call, owner, line string, f *bannedForm) strin
 	}
 	answer := q.Form(ask.Field)
 	isAnswered := q.PostForm.Has(ask.Field) && (answer == "" || ask.offers(answer))
-	if ask.Chosen = link.Page; isAnswered { // else a careless second press rejects no good mail
+	switch {
+	case isAnswered:
 		ask.Chosen = answer
+	case link.Host != "" && doubt == "": // the sender's own, where each copy can have another page
+		ask.Chosen = link.Host
+	default: // a careless second press rejects no good mail
+		ask.Chosen = link.Page
 	}
 	if !slices.ContainsFunc(f.questions, func(other linkQuestion) bool { return other.Field == ask.Field }) {
 		f.questions = append(f.questions, ask)

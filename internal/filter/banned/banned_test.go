@@ -41,7 +41,7 @@ func recipients(p *policy.Snapshot, addresses ...string) (to []filter.Recipient)
 }
 
 // scan returns the module's findings without their tags, for a message that comes in pieces of a size.
-func scan(t *testing.T, to []filter.Recipient, message string, size int) string {
+func scan(t testing.TB, to []filter.Recipient, message string, size int) string {
 	chain, err := filter.New(filter.Entry{Module: filter.Content{}}, filter.Entry{Module: links.Module{}}, filter.Entry{Module: New(nil)})
 	if err != nil {
 		t.Fatal(err)

@@ -139,9 +139,11 @@ func parameter(rest, name string) string {
 	return ""
 }
 
+var undash = strings.NewReplacer("-", "%", "_", "/")
+
 // proofpoint returns the target in a query such as "u=https-3A__host_path", or "".
 func proofpoint(rest string) string {
-	return escaping.Unescape(strings.NewReplacer("-", "%", "_", "/").Replace(parameter(rest, "u")))
+	return escaping.Unescape(undash.Replace(parameter(rest, "u")))
 }
 
 // proofpoint3 returns the target in "TARGET__;CHARACTERS!!…$". Each star in it stands for the next of the characters, which
@@ -201,7 +203,7 @@ func ShapeTarget(h Host, rest string) string {
 		if len(rest) < 2 || rest[1] != k.path[1] {
 			continue
 		}
-		if h.isAt(k.host) && strings.HasPrefix(rest, k.path) {
+		if strings.HasPrefix(rest, k.path) && (Host{Name: FoldGoogle(h.Name)}).isAt(k.host) {
 			return k.target(rest)
 		}
 	}

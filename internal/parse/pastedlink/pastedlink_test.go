@@ -62,6 +62,12 @@ var entries = map[string]string{
 
 func TestEntriesWhereNobodyIsAsked(t *testing.T) {
 	for line, want := range entries {
+		if got, _, err := ReadFileEntry(banlist.Link, line); got != want || (err != nil) != (want == "") {
+			t.Errorf("%s in a file: %q, %v; want %q", line, got, err, want)
+		}
+		if strings.Contains(line, "?domain=") { // a sender can change that hint
+			want, _ = banlist.NormalLink(banlist.PagePrefix + line)
+		}
 		if got, _, err := ReadEntry(banlist.Link, line); got != want || (err != nil) != (want == "") {
 			t.Errorf("%s: %q, %v; want %q", line, got, err, want)
 		}
