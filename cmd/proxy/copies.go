@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"sluice/cmd/proxy/internal/copies"
 	"sluice/config"
@@ -13,7 +14,8 @@ import (
 
 // copiesFlags are the flags of the commands that search for a message's copies.
 type copiesFlags struct {
-	Within string `help:"How far before and after the message to search for copies, at least. Default: 3d." default:"3d" placeholder:"DURATION"`
+	Within string  `help:"How far before and after the message to search for copies, at least. Default: 3d." default:"3d" placeholder:"DURATION"`
+	Tenant *string `help:"Take only the copies in this tenant's mail; \"tenant:\" is the main organisation. Default: everybody's." placeholder:"NAME"`
 }
 
 // newSearch returns the search for the copies of the message with this id.
@@ -24,6 +26,11 @@ func (f copiesFlags) newSearch(a *app, admin adminFlags, id string) (s copies.Se
 	if s.Within, err = config.ParseDuration(f.Within); err != nil {
 		return s, fmt.Errorf("--within: %w", err)
 	}
+	if f.Tenant != nil {
+		if s.Tenant = strings.TrimSpace(*f.Tenant); s.Tenant == "" { // an unset variable must not widen a move
+			return s, errors.New(`--tenant needs a name, or "tenant:" for the main organisation`)
+		}
+	}
 	s.Progress = a.stderr
 	s.Get = func(values url.Values) (string, error) {
 		return admin.ask(a, http.MethodGet, consoleAPI+"/mail", values, nil)
@@ -32,6 +39,9 @@ func (f copiesFlags) newSearch(a *app, admin adminFlags, id string) (s copies.Se
 }
 
 func (c *traceCommand) Validate() error {
+	if c.Copies == "" && c.Tenant != nil {
+		return errors.New("--tenant needs --copies. To search one domain's mail, give --rcpt")
+	}
 	if c.Copies != "" && (len(c.Text) > 0 || c.Rcpt+c.From+c.Next != "" || c.Since != "24h") {
 		return errors.New("--copies lists all copies of one message, and takes no text, --rcpt, --from, --next or --since; --within says how far it goes")
 	}

@@ -108,7 +108,7 @@ func TestJunkDryRunHasOnlyIDs(t *testing.T) {
 	code, out, errs := command(t, "", "dovecot", "junk", waveID, admin, "--dry-run", "--folder", "Bob's spam")
 	const want = `doveadm mailbox create -A -s 'Bob'\''s spam' 2>/dev/null || true
 doveadm flags remove -A SluiceJunk-4F4HGT0NQ0Y68.1 mailbox INBOX keyword SluiceJunk-4F4HGT0NQ0Y68.1
-doveadm flags add -A SluiceJunk-4F4HGT0NQ0Y68.1 mailbox INBOX since 2026-03-08 '(' header Received 'id 4F4HGT0NQ0Y68.1;' \
+doveadm -o plugin/fts= -o fts= flags add -A SluiceJunk-4F4HGT0NQ0Y68.1 mailbox INBOX since 2026-03-08 '(' header Received 'id 4F4HGT0NQ0Y68.1;' \
   OR header Received 'id 4F4HGT0NQ0Y68.1 ' \
   OR header Received 'id 4F4HGT0NQ0Y68.4;' \
   OR header Received 'id 4F4HGT0NQ0Y68.4 ' ')'

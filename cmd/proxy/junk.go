@@ -9,12 +9,15 @@ import (
 
 	"github.com/mattn/go-isatty"
 
+	"sluice/cmd/proxy/internal/copies"
 	"sluice/cmd/proxy/internal/junk"
 )
 
 type dovecotJunkCommand struct {
 	ID       string   `arg:"" help:"The id of one of the messages, or of its report, as the console shows it."`
-	Undo     bool     `help:"Bring back what this command has moved for the same id. This works without a running Sluice."`
+	More     []string `arg:"" optional:"" help:"With --only, the ids of further messages."`
+	Only     bool     `help:"Move exactly the messages with these ids, and look for no copies."`
+	Undo     bool     `help:"Bring back what this command has moved for the same ids, --only and --tenant. This works without a running Sluice."`
 	Unticked bool     `help:"Also move the doubtful copies, which the list shows as not ticked. They may be good mail."`
 	Except   []string `help:"Leave the copies with this id or from this sender where they are. It can be repeated." placeholder:"ID|ADDRESS" sep:"none"`
 	Yes      bool     `help:"Do not ask. Without a terminal, nothing is moved unless this is given."`
@@ -26,6 +29,9 @@ type dovecotJunkCommand struct {
 }
 
 func (c *dovecotJunkCommand) Validate() error {
+	if len(c.More) > 0 && !c.Only {
+		return errors.New("give one id to move a message with its copies, or add --only to move exactly these messages")
+	}
 	if strings.EqualFold(c.Folder, "INBOX") || strings.HasPrefix(c.Folder, "-") || strings.ContainsAny(c.Folder, "*%") {
 		return errors.New("--folder must name one folder other than the inbox")
 	}
@@ -37,8 +43,14 @@ func (c *dovecotJunkCommand) Run(a *app) error {
 	if err != nil {
 		return err
 	}
+	if c.Only {
+		search.ID = ""
+		if search.Only, err = copies.ParseMessageIDs(append(c.More, c.ID)); err != nil {
+			return fmt.Errorf("--only: %w", err)
+		}
+	}
 	job := &junk.Job{
-		ID: search.ID, Unticked: c.Unticked, Except: c.Except, Folder: c.Folder,
+		ID: junk.NameJob(search), Unticked: c.Unticked, Except: c.Except, Folder: c.Folder,
 		Search: search.Run, Run: junk.RunWith(a.environ), Out: a.stdout,
 		Confirm: func(question string) error { return c.confirm(a, question) },
 	}

@@ -40,6 +40,10 @@ func (l *List) Print(w io.Writer) error {
 
 // PrintScope says how far the search went.
 func (l *List) PrintScope(w io.Writer) {
+	if l.IsNamed {
+		fmt.Fprintln(w, "Only the named messages were looked up, and no copies of them.")
+		return
+	}
 	if !l.Comparable {
 		fmt.Fprintln(w, `No copies can be found: this message has too little text, and no file. "sluice trace --from ADDRESS" lists its sender's other mail.`)
 		return

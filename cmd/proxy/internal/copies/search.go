@@ -39,6 +39,7 @@ func ParseID(text string) (string, error) {
 type Message struct {
 	ID, From, Author, Subject, Verdict string
 
+	Arrival  string // as Copy.Arrival, but in every list
 	Time     time.Time
 	To       []Recipient
 	Outgoing *struct{}
@@ -56,11 +57,14 @@ type Message struct {
 // ListIDs returns the ids that the message can have in its Received field. The vault delivers it as it arrived, and a
 // sender's earlier attempts may have reached some of the recipients.
 func (m *Message) ListIDs() []string {
-	return append([]string{cmp.Or(m.Copy.Arrival, m.ID)}, m.Copy.Earlier...)
+	return append([]string{cmp.Or(m.Copy.Arrival, m.Arrival, m.ID)}, m.Copy.Earlier...)
 }
 
 // A Recipient has a Verdict only if that differs from the message's.
-type Recipient struct{ Address, Verdict string }
+type Recipient struct {
+	Address, Verdict string
+	Code             int // of the reply to RCPT
+}
 
 // A Scope says what was searched.
 type Scope struct {
@@ -81,11 +85,18 @@ type List struct {
 	HasMore bool
 	// Broken is why a later step has failed.
 	Broken error
+	// IsNamed means that the list has the messages of Search.Only, and no Scope. Unknown has the ids that were not found.
+	IsNamed bool
+	Unknown []string
 }
 
 // A Search asks for the copies of one message.
 type Search struct {
 	ID string
+	// Only has, in place of ID, the sorted ids of messages that are wanted without their copies.
+	Only []string
+	// Tenant is whose mail is searched, as the API names it; "": everybody's.
+	Tenant string
 	// Within is how far before and after the message it goes at least.
 	Within time.Duration
 	// Get returns the API's answer to GET /mail with these parameters.
@@ -114,6 +125,9 @@ const (
 
 // Run returns an error if the first step fails. After that it returns what it has found; see List.Err.
 func (s Search) Run() (*List, error) {
+	if s.Only != nil {
+		return s.findNamed()
+	}
 	l, seen := &List{Silent: []string{}}, map[string]bool{}
 	values := url.Values{"copies_of": {s.ID}, "limit": {pageRows}}
 	var around Scope // the message's time; a report has no row, but its time is within the first step
@@ -153,11 +167,17 @@ func (s Search) Run() (*List, error) {
 			fmt.Fprintf(s.Progress, "Searching: %d found from %s so far.\n", len(l.Mail), l.formatSpan())
 		}
 	}
+	if s.Tenant != "" && len(l.Mail) == 0 && l.Err() == nil { // the API takes any name, as a deleted tenant still has mail
+		return nil, fmt.Errorf("--tenant: neither this message nor a copy was found in the mail of %q. Check the name", s.Tenant)
+	}
 	slices.SortStableFunc(l.Mail, func(a, b Message) int { return a.Time.Compare(b.Time) })
 	return l, nil
 }
 
 func (s Search) fetchPage(values url.Values) (p page, mail []Message, err error) {
+	if s.Tenant != "" {
+		values.Set("tenant", s.Tenant)
+	}
 	body, err := s.Get(values)
 	if err != nil {
 		return p, nil, err
@@ -206,6 +226,9 @@ func (l *List) Err() error {
 	var errs []error
 	if len(l.Silent) > 0 {
 		errs = append(errs, fmt.Errorf("the search is incomplete: %s did not answer. There may be more copies, so try again", Plain(strings.Join(l.Silent, ", "))))
+	}
+	if len(l.Unknown) > 0 {
+		errs = append(errs, fmt.Errorf("left alone, as they were not found in the history, or are not this tenant's: %s", strings.Join(l.Unknown, ", ")))
 	}
 	if l.Broken != nil {
 		errs = append(errs, fmt.Errorf("the search broke off, so there may be more copies: %w", l.Broken))

@@ -53,6 +53,10 @@ func listFaults(stderr string, err error) []string {
 	return slices.DeleteFunc(faults, func(line string) bool { return strings.HasSuffix(line, "Mailbox already exists") })
 }
 
+// withoutIndex has the options that turn off the full-text index, in Dovecot 2.3 and 2.4. An index compares words, so it
+// misses an id or takes ID.2 for ID.1. It stays on for a move, which it has to learn of.
+const withoutIndex = "-o plugin/fts= -o fts="
+
 // call runs a command such as "flags add" for these logins, and decodes its rows, unless rows is nil.
 func (d *doveadm) call(logins []string, command string, args []string, rows any) {
 	if len(logins) == 0 {
@@ -60,7 +64,7 @@ func (d *doveadm) call(logins []string, command string, args []string, rows any)
 	}
 	args = slices.Concat(strings.Fields(command), []string{"-F", "-"}, args)
 	if rows != nil {
-		args = append([]string{"-f", "json"}, args...)
+		args = slices.Concat(strings.Fields(withoutIndex), []string{"-f", "json"}, args)
 	}
 	stdout, stderr, err := d.run(d.ctx, strings.Join(logins, "\n")+"\n", "doveadm", args...)
 	if command == "fetch" { // for that, Dovecot makes a folder only if the user has none
@@ -125,6 +129,10 @@ func (s stored) isRead() bool { return slices.Contains(strings.Fields(s.Flags), 
 func (d *doveadm) fetch(logins, query []string) []stored {
 	var found []stored
 	d.call(logins, "fetch", append([]string{"mailbox mailbox-guid uid flags hdr.received"}, query...), &found)
+	return dropRepeated(found)
+}
+
+func dropRepeated(found []stored) []stored {
 	seen := map[[2]string]bool{}
 	return slices.DeleteFunc(found, func(s stored) bool {
 		place := [2]string{s.FolderID, s.UID}

@@ -7,20 +7,23 @@ package junk
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"sluice/cmd/proxy/internal/copies"
 	"sluice/cmd/proxy/internal/setup"
+	"sluice/policy"
 )
 
 const inbox = "INBOX"
 
 // A Job is about the copies of one message.
 type Job struct {
-	ID       string   // as copies.ParseID returns it
+	ID       string   // as NameJob returns it
 	Unticked bool     // also move the copies that Sluice has doubts about
 	Except   []string // ids and senders of copies that stay
 	Folder   string   // empty: the one that Dovecot's settings have for spam
@@ -32,6 +35,19 @@ type Job struct {
 	Confirm func(question string) error
 	Run     Runner
 	Out     io.Writer // for sentences
+}
+
+// NameJob returns the ID of the job for a search. A narrowed search has its own, so that an undo takes back no other
+// tenant's move. That is a hash, as Dovecot's keywords have at most 50 characters. Mailboxes keep it, so it must not change.
+func NameJob(s copies.Search) string {
+	if s.Only == nil && s.Tenant == "" {
+		return s.ID
+	}
+	if s.Tenant != "" {
+		s.Tenant = policy.TenantOwner + strings.TrimPrefix(s.Tenant, policy.TenantOwner)
+	}
+	sum := sha256.Sum256([]byte(s.ID + "\n" + strings.Join(s.Only, " ") + "\n" + s.Tenant))
+	return fmt.Sprintf("1-%x", sum[:8]) // 1 is the version
 }
 
 // keyword marks what this job has moved.
@@ -61,7 +77,7 @@ func (j *Job) findWave() (*copies.List, wave, error) {
 			return nil, wave{}, fmt.Errorf("--except: no copy has the id or sender %q", name)
 		}
 	}
-	w := j.sortWave(list.Mail)
+	w := j.sortWave(list)
 	list.PrintScope(j.Out)
 	if list.Err() != nil {
 		fmt.Fprintln(j.Out, "The search could not finish, so copies may be missing here.")
@@ -101,27 +117,32 @@ func (j *Job) Move(ctx context.Context) error {
 }
 
 // findCopies returns the stored copies of some messages, and the ids of delivered ones that are in none of the folders.
+// It compares the ids itself: Dovecot would compare each of them with each message.
 func (d *doveadm) findCopies(logins, folders []string, mail []copies.Message) (found []stored, missing []string) {
-	seen := map[string]bool{} // two rows can have one id, as after two releases
-	for batch := range slices.Chunk(mail, batchSize) {
-		byID := map[string][]stored{}
-		for _, s := range d.fetch(logins, append(matchFolders(folders...), matchIDs(batch)...)) {
-			id := s.readID()
-			byID[id] = append(byID[id], s)
+	isSought, isFound := map[string]bool{}, map[string]bool{}
+	for _, m := range mail {
+		for _, id := range m.ListIDs() {
+			isSought[id] = true
 		}
-		for _, m := range batch {
-			for _, id := range m.ListIDs() {
-				if !seen[id] {
-					seen[id], found = true, append(found, byID[id]...)
-				}
-			}
-			if isExpected(m) && !slices.ContainsFunc(m.ListIDs(), func(id string) bool { return len(byID[id]) > 0 }) {
-				missing = append(missing, m.ID)
+	}
+	query := append(matchFolders(folders...), matchRecent(mail)...)
+	for batch := range slices.Chunk(logins, loginsAtOnce) {
+		for _, s := range d.fetch(batch, query) {
+			if id := s.readID(); isSought[id] {
+				isFound[id], found = true, append(found, s)
 			}
 		}
 	}
-	return found, missing
+	for _, m := range mail {
+		if isExpected(m) && !slices.ContainsFunc(m.ListIDs(), func(id string) bool { return isFound[id] }) {
+			missing = append(missing, m.ID)
+		}
+	}
+	return dropRepeated(found), missing
 }
+
+// loginsAtOnce is the number of users whose recent Received fields are in memory together: 50.
+const loginsAtOnce = 50
 
 func (d *doveadm) printSearched(out io.Writer, logins []string) {
 	if fmt.Fprintf(out, "Searched the mail of %s.", formatCount(len(logins)-len(d.noInbox), "user")); len(d.noInbox) > 0 {
@@ -181,7 +202,7 @@ func (j *Job) Undo(ctx context.Context) error {
 		if err != nil {
 			return nil
 		}
-		return slices.DeleteFunc(list.Mail, isStopped)
+		return slices.DeleteFunc(list.Mail, func(m copies.Message) bool { return isInNoInbox(list, m) })
 	})
 	mail := d.fetch(logins, append(matchFolders(folders...), "keyword", j.keyword()))
 	d.printSearched(j.Out, logins)
@@ -191,7 +212,7 @@ func (j *Job) Undo(ctx context.Context) error {
 
 func (j *Job) moveBack(d *doveadm, mail []stored, folder string) error {
 	if len(mail) == 0 {
-		fmt.Fprintf(j.Out, "Nothing was moved: no message in %s has the keyword %s. --undo needs the id that the move was given.\n", folder, j.keyword())
+		fmt.Fprintf(j.Out, "Nothing was moved: no message in %s has the keyword %s. --undo needs the ids, --only and --tenant that the move was given.\n", folder, j.keyword())
 		return nil
 	}
 	logins := listLogins(mail)

@@ -27,14 +27,14 @@ func formatReceived(serial int, after string) string {
 // A site is a real Dovecot, and a job whose list of copies the test makes.
 type site struct {
 	*Job
-	t     *testing.T
+	t     testing.TB
 	store *smtptest.Dovecot
 	list  copies.List
 	out   strings.Builder
 	calls int
 }
 
-func newSite(t *testing.T, store *smtptest.Dovecot) *site {
+func newSite(t testing.TB, store *smtptest.Dovecot) *site {
 	s := &site{t: t, store: store}
 	s.list.Comparable, s.list.Stored = true, true
 	s.Job = &Job{

@@ -3,6 +3,7 @@ package junk
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"sluice/cmd/proxy/internal/copies"
@@ -40,16 +41,24 @@ func matchIDs(mail []copies.Message) []string {
 			each = append(each, []string{"header", "Received", "id " + id + ";"}, []string{"header", "Received", "id " + id + " "})
 		}
 	}
-	// The date spares Dovecot the headers of older mail. It is two days early, for time zones and wrong clocks.
+	return append(matchRecent(mail), matchAny(each...)...)
+}
+
+// matchRecent spares Dovecot the headers of older mail than this. Its date is two days early, for time zones and wrong clocks.
+func matchRecent(mail []copies.Message) []string {
 	first := slices.MinFunc(mail, func(a, b copies.Message) int { return a.Time.Compare(b.Time) })
-	return append([]string{"since", first.Time.UTC().AddDate(0, 0, -2).Format(time.DateOnly)}, matchAny(each...)...)
+	return []string{"since", first.Time.UTC().AddDate(0, 0, -2).Format(time.DateOnly)}
 }
 
 // matchStored matches exactly these messages.
 func matchStored(mail []stored) []string {
-	var each [][]string
+	uids := map[string][]string{}
 	for _, s := range mail {
-		each = append(each, []string{"(", "mailbox-guid", s.FolderID, "uid", s.UID, ")"})
+		uids[s.FolderID] = append(uids[s.FolderID], s.UID)
+	}
+	var each [][]string
+	for folder, own := range uids {
+		each = append(each, []string{"(", "mailbox-guid", folder, "uid", strings.Join(own, ","), ")"})
 	}
 	// Without the names, doveadm would open all folders of each user.
 	return append(matchFolders(listDistinct(mail, func(s stored) string { return s.Folder })...), matchAny(each...)...)

@@ -23,7 +23,7 @@ func (j *Job) PrintMove(ctx context.Context, script io.Writer) error {
 	fmt.Fprintln(script, j.formatCommand("mailbox create", "-s", folder), "2>/dev/null || true") // most users have it
 	fmt.Fprintln(script, j.formatCommand("flags remove", j.unmarkInbox()...))                    // left by an earlier move of other copies
 	for batch := range slices.Chunk(w.sought, batchSize) {
-		fmt.Fprintln(script, j.formatCommand("flags add", append([]string{j.keyword(), "mailbox", inbox}, matchIDs(batch)...)...))
+		fmt.Fprintln(script, j.formatCommand(withoutIndex+" flags add", append([]string{j.keyword(), "mailbox", inbox}, matchIDs(batch)...)...))
 	}
 	fmt.Fprintln(script, j.formatCommand("move", folder, "mailbox", inbox, "keyword", j.keyword()))
 	return list.Err()

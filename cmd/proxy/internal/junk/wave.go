@@ -31,6 +31,15 @@ func isStopped(m copies.Message) bool {
 	return len(m.Copy.Earlier) == 0 && !slices.ContainsFunc(listVerdicts(m), func(verdict string) bool { return !slices.Contains(stoppedVerdicts, verdict) })
 }
 
+// isInNoInbox reports whether a message of a list is not to be looked for.
+func isInNoInbox(list *copies.List, m copies.Message) bool {
+	// A transaction is one tenant's. Other tenants see it with their deferred recipients, but its id is not in their mail.
+	if len(m.Copy.Earlier) == 0 && !slices.ContainsFunc(m.To, func(to copies.Recipient) bool { return to.Code < 400 }) {
+		return true
+	}
+	return isStopped(m) && !list.IsNamed // a named one may have been released since, which its own row does not show
+}
+
 // isExpected reports whether a server of ours has confirmed a message, so that a mailbox should have it.
 func isExpected(m copies.Message) bool {
 	verdicts := listVerdicts(m)
@@ -42,10 +51,10 @@ func isNamed(m copies.Message, name string) bool {
 	return strings.EqualFold(name, m.ID) || strings.EqualFold(name, m.Sender())
 }
 
-func (j *Job) sortWave(mail []copies.Message) (w wave) {
-	for _, m := range mail {
+func (j *Job) sortWave(list *copies.List) (w wave) {
+	for _, m := range list.Mail {
 		switch {
-		case isStopped(m):
+		case isInNoInbox(list, m):
 			w.stopped++
 		case slices.ContainsFunc(j.Except, func(name string) bool { return isNamed(m, name) }):
 			w.excepted++
