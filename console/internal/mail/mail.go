@@ -39,6 +39,9 @@ type Message struct {
 	Peer    netip.Addr  `json:"peer"`
 	Held    bool        `json:"held"` // a person can release it
 
+	// Arrival is the id in its Received field, if the vault has delivered it under another.
+	Arrival string `json:"arrival,omitempty"`
+
 	// MailingList is the address of the list that has sent it, if the list's domain proves that.
 	MailingList string `json:"mailing_list,omitempty"`
 
@@ -87,6 +90,7 @@ func MessageOf(o *tracking.Outcome) Message {
 	if m.Name = web.Plain(o.HeaderFrom); o.Hold != "" {
 		m.Name, _ = fieldtext.SplitFrom(m.Name)
 	}
+	m.Arrival = o.Arrival()
 	m.addDeparture(o)
 	m.addForecast(o)
 	m.addWarnings(o)
