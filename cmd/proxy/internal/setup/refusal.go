@@ -13,7 +13,7 @@ import (
 )
 
 // A server's last refusal of a recipient is kept beside the marks of its tries, so that a check which may not ask
-// again does not pass. Anybody can write to these folders, so links are not followed.
+// again does not pass. Anybody can write to these folders, so links are not followed, and other users' files do not count.
 
 // refusalSize is how much of a refusal is repeated: 512 octets, the longest line of a reply (RFC 5321 section 4.5.3.1.5).
 const refusalSize = 512
@@ -45,6 +45,9 @@ func findRefusal(server string, to wire.Path) string {
 	for _, folder := range listMarkFolders() {
 		if f, err := os.OpenFile(nameRefusal(folder, server, to), os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0); err == nil {
 			defer f.Close()
+			if info, err := f.Stat(); err != nil || int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() {
+				continue
+			}
 			text, _ := io.ReadAll(io.NewSectionReader(f, 0, refusalSize)) // a pipe gives an error, and no wait
 			return string(text)
 		}

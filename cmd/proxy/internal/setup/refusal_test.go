@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"sluice/internal/testkit/smtptest"
+	"sluice/stream/wire"
 )
 
 func TestRefusalStandsUntilTheServerAnswersOtherwise(t *testing.T) {
@@ -37,5 +38,20 @@ func TestRefusalStandsUntilTheServerAnswersOtherwise(t *testing.T) {
 		if got, _ = checkRecipients(t, s.Addr(), ""); len(got) > 0 && !got[0].Works {
 			t.Errorf("after the repair: %v", got)
 		}
+	}
+}
+
+func TestRefusalOfAnotherUserDoesNotCount(t *testing.T) {
+	folder, to := t.TempDir(), wire.PathOf("postmaster", "y.test")
+	t.Setenv("TMPDIR", folder)
+	noteReply(folder, "mail.y.test:25", to, wire.Reply{Code: 554, Text: "Access denied"})
+	if findRefusal("mail.y.test:25", to) == "" {
+		t.Fatal("one's own does not count")
+	}
+	if err := os.Chown(nameRefusal(folder, "mail.y.test:25", to), os.Geteuid()+1, -1); err != nil {
+		t.Skip("only root can give a file away")
+	}
+	if got := findRefusal("mail.y.test:25", to); got != "" {
+		t.Error(got)
 	}
 }
