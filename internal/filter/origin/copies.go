@@ -16,7 +16,7 @@ import (
 	"sluice/store"
 )
 
-// copiesCall has an Origin after callFormat, and its answer a recalled. Pods up to 0.7.0 do not answer.
+// copiesCall has a question after callFormat, and its answer a recalled. Pods up to 0.7.0 do not answer.
 const copiesCall = numbering.CopiesCall
 
 const (
@@ -33,8 +33,10 @@ const (
 // A Search asks for the copies of a message. All pods' memory is searched at once. The stores are searched in steps,
 // outwards from the message's time.
 type Search struct {
-	Of   Origin // only its sketches count
-	Time time.Time
+	Of Origin // only its sketches count
+	// Parts, if set, asks for the messages that have any of them instead.
+	Parts *Parts
+	Time  time.Time
 	// From and To bound the step, in minutes before and after Time. From is 0, or Reach of the step before. A To of 0
 	// leaves the end to the limits of a step.
 	From, To int
@@ -46,6 +48,7 @@ type Copy struct {
 	Name   string `json:"name,omitempty"` // this and Author as in Origin; from a store they may be concealed
 	Author string `json:"author,omitempty"`
 	Likeness
+	Links uint64 `json:"links,omitempty"` // a bit for each of the first 64 links of Search.Parts that it has
 }
 
 // A Found is the result of one step.
@@ -61,6 +64,26 @@ type Found struct {
 	Silent       []string // pods and stores that did not answer, or have objects that cannot be opened
 }
 
+// A question has sketches or Parts, never both. So a pod of 0.8.0, which knows only sketches, does not answer one for Parts.
+type question struct {
+	Origin
+	Parts *Parts `json:"parts,omitempty"`
+}
+
+// A matcher reports whether a message is one that is searched for, and why.
+type matcher func(parsed) (Copy, bool)
+
+func (q *question) newMatcher() (_ matcher, ok bool) {
+	if q.Parts != nil {
+		return q.Parts.match, true
+	}
+	of, ok := q.parse()
+	return func(other parsed) (Copy, bool) {
+		l := compare(of, other)
+		return Copy{Likeness: l}, l.IsCopy()
+	}, ok
+}
+
 // A recalled is what one pod remembers of a message's copies.
 type recalled struct {
 	Copies []Copy    `json:"copies"`
@@ -69,7 +92,11 @@ type recalled struct {
 
 // FindCopies takes one step of a search.
 func (m *Memory) FindCopies(ctx context.Context, s Search) (f Found) {
-	of, ok := s.Of.parse()
+	q := question{Parts: s.Parts}
+	if s.Parts == nil {
+		q.Sketch, q.Whole = s.Of.Sketch, s.Of.Whole
+	}
+	of, ok := q.newMatcher()
 	if !ok {
 		return f
 	}
@@ -78,13 +105,16 @@ func (m *Memory) FindCopies(ctx context.Context, s Search) (f Found) {
 	if m.archive != nil {
 		reading.Go(func() { stored = m.archive.findCopies(ctx, s, of) })
 	}
-	remembered := m.recallEverywhere(ctx, s.Of, of)
+	remembered := m.recallEverywhere(ctx, q, of)
 	if reading.Wait(); m.archive == nil {
 		return remembered
 	}
 	f, known := stored, map[string]bool{}
 	if f.Copies, f.Silent = nil, append(remembered.Silent, stored.Silent...); s.From == 0 {
 		f.Copies = remembered.Copies
+	}
+	if s.Parts != nil && remembered.Since.Before(f.Since) {
+		f.Since = remembered.Since
 	}
 	for _, c := range remembered.Copies {
 		known[c.ID] = true
@@ -97,10 +127,10 @@ func (m *Memory) FindCopies(ctx context.Context, s Search) (f Found) {
 	return f
 }
 
-func (m *Memory) recallEverywhere(ctx context.Context, o Origin, of parsed) Found {
+func (m *Memory) recallEverywhere(ctx context.Context, q question, of matcher) Found {
 	own := m.recall(of)
 	f := Found{Copies: own.Copies, Since: own.Since, Until: time.Now()}
-	for pod, answer := range m.pods.Call(ctx, copiesCall, encode(Origin{Sketch: o.Sketch, Whole: o.Whole})) {
+	for pod, answer := range m.pods.Call(ctx, copiesCall, encode(q)) {
 		var r recalled
 		if !decode(answer, &r) {
 			f.Silent = append(f.Silent, pod.Name)
@@ -114,8 +144,8 @@ func (m *Memory) recallEverywhere(ctx context.Context, o Origin, of parsed) Foun
 }
 
 func (m *Memory) answerCopies(_ context.Context, body []byte) []byte {
-	if o := new(Origin); decode(body, o) {
-		if of, ok := o.parse(); ok {
+	if q := new(question); decode(body, q) {
+		if of, ok := q.newMatcher(); ok {
 			return encode(m.recall(of))
 		}
 	}
@@ -123,7 +153,7 @@ func (m *Memory) answerCopies(_ context.Context, body []byte) []byte {
 }
 
 // recall searches this pod's memory. It takes the lock for one origin at a time, so that passing mail does not wait.
-func (m *Memory) recall(of parsed) recalled {
+func (m *Memory) recall(of matcher) recalled {
 	m.mu.Lock()
 	ids := m.known.Keys()
 	m.mu.Unlock()
@@ -141,11 +171,12 @@ func (m *Memory) recall(of parsed) recalled {
 	return r
 }
 
-// appendCopy appends an origin if its message is a copy of another.
-func appendCopy(all []Copy, of parsed, o *Origin) []Copy {
+// appendCopy appends an origin if its message matches.
+func appendCopy(all []Copy, of matcher, o *Origin) []Copy {
 	if other, ok := o.parse(); ok {
-		if l := compare(of, other); l.IsCopy() {
-			return append(all, Copy{o.ID, o.Name, o.Author, l})
+		if c, ok := of(other); ok {
+			c.ID, c.Name, c.Author = o.ID, o.Name, o.Author
+			return append(all, c)
 		}
 	}
 	return all
@@ -155,10 +186,11 @@ func appendCopy(all []Copy, of parsed, o *Origin) []Copy {
 type step struct {
 	Found
 	archive     *Archive
-	of          parsed
+	of          matcher
 	centre      time.Time
 	first, last time.Time // of the minutes that can have objects
 	began       time.Time
+	farthest    int // the distance of the last object
 	bytes       atomic.Int64
 }
 
@@ -168,7 +200,7 @@ type object struct {
 	distance int
 }
 
-func (a *Archive) findCopies(ctx context.Context, s Search, of parsed) Found {
+func (a *Archive) findCopies(ctx context.Context, s Search, of matcher) Found {
 	ctx, cancel := context.WithTimeout(ctx, findWait)
 	defer cancel()
 	now := time.Now()
@@ -184,6 +216,9 @@ func (a *Archive) findCopies(ctx context.Context, s Search, of parsed) Found {
 	}
 	reach := time.Duration(t.Reach) * time.Minute
 	t.Since = slices.MaxFunc([]time.Time{t.first, t.centre.Add(time.Minute - reach)}, time.Time.Compare)
+	if oldest := t.centre.Add(-time.Duration(max(t.farthest, s.From)) * time.Minute); s.Parts != nil && oldest.After(t.Since) {
+		t.Since = oldest // Keep may have been set only then, and earlier days must not count as clear
+	}
 	t.Until = slices.MinFunc([]time.Time{now, t.centre.Add(reach)}, time.Time.Compare)
 	t.IsStored, t.HasMore = true, t.Reach < all && t.Reach > s.From
 	t.Silent = slices.Compact(slices.Sorted(slices.Values(t.Silent)))
@@ -213,7 +248,7 @@ func (t *step) list(ctx context.Context, to int) (all []object) {
 	for _, name := range slices.Concat(names...) {
 		minute, err := time.Parse(minuteForm, name[len(prefix):min(len(name), len(prefix)+len(minuteForm))])
 		if d := int(minute.Sub(t.centre).Abs() / time.Minute); err == nil && d >= t.Reach && d < to {
-			all = append(all, object{name, d})
+			all, t.farthest = append(all, object{name, d}), max(t.farthest, d)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b object) int { return a.distance - b.distance })

@@ -1,0 +1,76 @@
+// Package indicator reads the links and the hashes of files that somebody pastes from a security warning.
+package indicator
+
+import (
+	"encoding/hex"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/net/publicsuffix"
+
+	"sluice/internal/mail/dnsname"
+	"sluice/internal/parse/banlist"
+	"sluice/internal/parse/pastedlink"
+	"sluice/internal/parse/textfile"
+)
+
+const (
+	// Most is the largest number of links and hashes in one text: 50. The result names each.
+	Most = 50
+	// longestText is 16 KiB, since the text goes into the URL of its result.
+	longestText = 16 << 10
+)
+
+// A List has what a text names.
+type List struct {
+	Hosts  []string // of links, without the gateways around them
+	Hashes [][]byte // of any kind; the length tells which
+	// IsPlain means that the text has only bare names, which may as well be those of senders.
+	IsPlain bool
+}
+
+var (
+	label     = regexp.MustCompile(`(?i)(^|\s)((file|sha-?(1|256|512)|md5|hash|url|link|domain|host|ip)(\s*[:=]\s*|\s+))+`)
+	maskedDot = regexp.MustCompile(`(?i) ?[\[({] ?(\.|dot) ?[\])}] ?`)
+	// hashSizes are those of MD5, SHA-1, SHA-256, SHA-384 and SHA-512, in bytes.
+	hashSizes = []int{16, 20, 32, 48, 64}
+)
+
+// Read returns what a text names. ok is false if it has anything else but labels, so that no part is silently left out.
+func Read(text string) (l List, ok bool) {
+	if len(text) > longestText {
+		return l, false
+	}
+	text = textfile.Clean(strings.Join(strings.Fields(text), " "))
+	bare := label.ReplaceAllString(maskedDot.ReplaceAllString(text, "."), " ")
+	l.IsPlain = bare == text
+	words := strings.Fields(bare)
+	if len(words) == 0 || len(words) > Most {
+		return List{}, false
+	}
+	for _, word := range words {
+		word = strings.Trim(word, "\"'`“”„<>(),;.")
+		if hash, err := hex.DecodeString(word); err == nil && slices.Contains(hashSizes, len(hash)) {
+			l.Hashes, l.IsPlain = append(l.Hashes, hash), false
+			continue
+		}
+		host, _, err := banlist.SplitLink(word)
+		if err != nil || !isHost(host) {
+			return List{}, false
+		}
+		if link, err := pastedlink.Read(word); err == nil && link.Host != "" {
+			host = link.Host
+		}
+		l.Hosts, l.IsPlain = append(l.Hosts, host), l.IsPlain && !strings.Contains(word, "/")
+	}
+	return l, true
+}
+
+// isHost tells a host from a name such as invoice.pdf, by its ending. RFC 2606 and RFC 6762 have those that no registry has.
+func isHost(name string) bool {
+	dot := strings.LastIndexByte(name, '.')
+	suffix, isKnown := publicsuffix.PublicSuffix(name)
+	isKnown = isKnown || strings.Contains(suffix, ".") || slices.Contains([]string{"test", "example", "invalid", "local"}, suffix)
+	return dnsname.IsIP(name) || dot > 0 && isKnown
+}
