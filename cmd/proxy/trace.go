@@ -13,17 +13,20 @@ import (
 	"time"
 
 	"sluice/config"
+	"sluice/internal/parse/indicator"
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/parse/textfile"
 )
 
 type traceCommand struct {
-	Text  []string `arg:"" optional:"" help:"What to search for, as in the console's search field: an id, an address, a date, words, or a whole bounce; - is standard input."`
+	Text  []string `arg:"" optional:"" help:"What to search for, as in the console's search field: an id, an address, a date, words, a link, a file's SHA-256, or a whole bounce; - is standard input."`
 	Rcpt  string   `help:"Recipient: an address or a domain." placeholder:"ADDRESS"`
 	From  string   `help:"Sender: an address or a domain." placeholder:"ADDRESS"`
 	Since string   `help:"How far back to search. Default: 24h." default:"24h" placeholder:"DURATION"`
 	Next  string   `help:"Continue an earlier search. Give the value that it printed when it stopped." placeholder:"PLACE"`
 	JSON  bool     `help:"Print a JSON object."`
+
+	Contains string `help:"List the mail with a link to this domain, or a file with this SHA-256, even if senders or subjects match too." placeholder:"LINK|SHA256"`
 
 	Copies string `help:"List the copies of the message with this id, as \"Who else got this?\" in the console does." placeholder:"ID"`
 	copiesFlags
@@ -57,6 +60,9 @@ const withZone = time.DateTime + " MST"
 const mostTraced = 100
 
 func (c *traceCommand) Run(a *app) error {
+	if c.Contains != "" && (c.Copies != "" || len(c.Text) > 0) {
+		return errors.New("--contains takes no other text and no --copies; put several links or hashes into one pair of quotes")
+	}
 	if c.Copies != "" {
 		return c.printCopies(a)
 	}
@@ -72,8 +78,8 @@ func (c *traceCommand) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	values := url.Values{"q": {text}, "rcpt": {c.Rcpt}, "from": {c.From}, "next": {c.Next}, "limit": {fmt.Sprint(mostTraced)}}
-	if text == "" { // a pasted text has its own date
+	values := url.Values{"q": {text}, "contains": {c.Contains}, "rcpt": {c.Rcpt}, "from": {c.From}, "next": {c.Next}, "limit": {fmt.Sprint(mostTraced)}}
+	if text == "" && (c.Contains == "" || c.Since != "24h") { // a pasted text has its own date, and a warning can be days late
 		values.Set("since", time.Now().Add(-since).Format(time.RFC3339))
 	}
 	for name := range values {
@@ -90,13 +96,20 @@ func (c *traceCommand) Run(a *app) error {
 		Next, Read string
 		Since      time.Time `json:"searched_since"`
 		Unfinished bool
+		Copies     *struct{ Comparable bool } // nil: the mail is not listed by its links and files
 	}
 	body, err := c.search(a, values, &found)
 	if err != nil {
 		return err
 	}
-	if text != "" && found.Read != "" && !c.JSON {
+	if c.Contains != "" && found.Copies == nil { // 0.8.0 ignores the parameter, and lists all mail
+		return errors.New("the running Sluice cannot search for links or files. It is probably older than this command: upgrade or restart it")
+	}
+	if text+c.Contains != "" && found.Read != "" && !c.JSON {
 		fmt.Fprintln(a.stderr, found.Read)
+	}
+	if _, isNamed := indicator.Read(text); isNamed && found.Copies == nil && !c.JSON {
+		fmt.Fprintln(a.stderr, "To search links and attachments alone, use --contains.")
 	}
 	for _, pod := range found.Pods {
 		if !pod.OK {
@@ -105,13 +118,17 @@ func (c *traceCommand) Run(a *app) error {
 	}
 	if found.Unfinished {
 		fmt.Fprintf(a.stderr, "The search got back to %s. To go on, add --next %s\n", found.Since.Local().Format(withZone), found.Next)
+	} else if found.Copies != nil && found.Next != "" {
+		fmt.Fprintf(a.stderr, "There is more. To go on, add --next %s\n", found.Next)
 	}
 	if c.JSON {
 		_, err := fmt.Fprintln(a.stdout, body)
 		return errors.Join(err, none(len(found.Mail)))
 	}
 	if len(found.Mail) == 0 {
-		fmt.Fprintln(a.stderr, "Nothing was found.")
+		if found.Copies == nil || found.Copies.Comparable {
+			fmt.Fprintln(a.stderr, "Nothing was found.")
+		}
 		return none(0)
 	}
 	if len(found.Mail) == 1 {

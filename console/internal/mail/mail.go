@@ -113,6 +113,13 @@ type MailPage struct {
 	// Copies is about the message whose copies are listed; nil: this is no such list.
 	Copies *wave `json:"copies,omitempty"`
 
+	// ContainsPath leads to the mail that has the text as a link or a file; "": it is neither, or the visitor is a user.
+	ContainsPath string `json:"-"`
+
+	mayBeContent  bool // the text may be from a part of a message that the history has not
+	lacksSubjects bool
+	searched      *wave // has found no link to the text; nil: not searched
+
 	reading reading
 	base    tracking.Query  // from the other fields
 	counted tracking.Result // has the numbers of the tabs
@@ -148,6 +155,9 @@ func (c *Pages) findPasted(q *web.Call) (any, error) {
 		}
 	}
 	found, err := c.search(q, fields)
+	if err == nil && (found.Copies != nil || found.ContainsPath != "") { // only the list says what was not searched
+		return web.Redirect(pathWith("/mail", found.Query)), nil
+	}
 	if err == nil && q.Form("q") != "" && len(found.Mail) == 1 && found.Next == "" && len(found.reading.notes) == 0 {
 		return web.Redirect("/mail/" + url.PathEscape(found.Mail[0].ID)), nil
 	}
@@ -216,7 +226,7 @@ func (c *Pages) findPosted(q *web.Call) (any, error) {
 	return found, nil
 }
 
-var searchFields = []string{"q", "rcpt", "from", "tenant", "verdict", "would", "shown", "kind", "min_score", "max_score", "near", copiesField, "since", "until", "limit", "next"}
+var searchFields = []string{"q", "rcpt", "from", "tenant", "verdict", "would", "shown", "kind", "min_score", "max_score", "near", copiesField, relatedField, containsField, "since", "until", "limit", "next"}
 
 // numberFields are those of searchFields that may be numbers in JSON.
 var numberFields = []string{"min_score", "max_score", "near", "limit"}
@@ -274,8 +284,8 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 	if query.Owners, err = c.rights.NarrowOwners(q, fields.Get("tenant")); err != nil {
 		return nil, err
 	}
-	if fields.Has(copiesField) {
-		return c.findCopies(q, query, place, fields)
+	if len(listWaveFields(others)) > 0 {
+		return c.findWave(q, query, place, others)
 	}
 	query.Count = !q.JSON && q.Header.Get(refreshField) == ""
 	few := fewMail
@@ -303,7 +313,7 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 	told := read.narrowTo(found.Mail)
 	page := &MailPage{
 		Pods: found.Pods, Query: fields, counted: found,
-		Read: told.describe(language.English, query, now.Location()), reading: told, base: query, Verdict: strings.TrimPrefix(verdict, "all"),
+		reading: told, base: query, Verdict: strings.TrimPrefix(verdict, "all"),
 	}
 	found.Pods = slices.Concat(found.Pods, read.pods)
 	list := folding{search: &s, read: read, query: query}
@@ -332,6 +342,10 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 	if wantsTable(q) {
 		c.addArrivals(q, page.Mail, list.listed)
 	}
+	if page, err = c.searchSketches(q, &s, page); err != nil {
+		return nil, err
+	}
+	page.Read = page.describe(language.English, now.Location())
 	return page, nil
 }
 

@@ -115,5 +115,5 @@ func describePeriod(l *language.Language, since, until time.Time) string {
 
 // Reading says in the page's language how its search was understood.
 func (v *view) Reading(p *MailPage) string {
-	return p.reading.describe(v.Language(), p.base, v.Now.Location())
+	return p.describe(v.Language(), v.Now.Location())
 }

@@ -138,6 +138,9 @@ func (c *Pages) findRows(q *web.Call, t *table) (err error) {
 			return err
 		}
 	}
+	if t.Wave() != nil && t.Field("q") != "" { // so that its links and buttons keep this meaning of the text
+		t.fields = moveToContains(t.fields)
+	}
 	for _, m := range t.Mail.Mail {
 		t.Rows = append(t.Rows, &tableRow{Message: m, Key: m.ID})
 	}
@@ -188,7 +191,7 @@ func (t *table) IsReview() bool     { return !t.IsQuarantine() && t.fields.Get("
 
 // IsLive reports whether new mail appears by itself.
 func (t *table) IsLive() bool {
-	return t.Mail != nil && t.Note == nil && t.Field("view")+t.Field("sort")+t.Field("near")+t.Field(copiesField) == ""
+	return t.Mail != nil && t.Wave() == nil && t.Note == nil && t.Field("view")+t.Field("sort")+t.Field("near") == ""
 }
 
 // IsCut reports whether there is older mail than that of the window.
@@ -309,11 +312,22 @@ func (c *Pages) saveTable(q *web.Call, t *table) web.Download {
 	return web.SaveCSV(name, lines)
 }
 
+// IsUnsearched reports whether the text has a link or a hash that cannot be searched for.
+func (t *table) IsUnsearched() bool {
+	if t.Mail == nil {
+		return false
+	}
+	w := cmp.Or(t.Mail.Copies, t.Mail.searched)
+	return w != nil && w.Target != nil && w.Target.Unsearched != nil
+}
+
 // IsUnsure reports whether the view may have more mail than was found.
 func (t *table) IsUnsure() bool {
 	switch {
 	case t.IsReview() && t.ToReview != nil:
 		return t.ToReview.IsUnsure()
+	case t.Wave() != nil && t.Wave().IsPartial, t.IsUnsearched():
+		return true
 	case t.Mail != nil:
 		return t.IsCut() || t.Mail.Unfinished || slices.ContainsFunc(t.Mail.Pods, func(p tracking.Pod) bool { return !p.OK })
 	}

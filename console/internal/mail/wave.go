@@ -15,19 +15,29 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/filter/origin"
 	"sluice/internal/mail/retries"
+	"sluice/internal/ui/language"
 	"sluice/tracking"
 )
 
 // The search in package origin gives the ids of a message's copies, in all tenants. The history has their rows, and
 // gives only those that the visitor may see. So nothing on a page may depend on the ids alone.
 
-// copiesField is the field of a search that names a message, or a report, whose copies are listed.
-const copiesField = "copies_of"
+// Each of these fields makes a search list a wave.
+const (
+	copiesField   = "copies_of"  // a message or a report: its copies
+	relatedField  = "related_to" // likewise, and related mail
+	containsField = "contains"   // links and hashes of files: the mail that has any
+)
+
+// listWaveFields returns those of them that a search has.
+func listWaveFields(fields url.Values) []string {
+	return slices.DeleteFunc([]string{copiesField, relatedField, containsField}, func(name string) bool { return !fields.Has(name) })
+}
 
 // exceptField has the ids of the copies that a person has unticked, with spaces between them.
 const exceptField = "except"
 
-// A wave says how the copies of a message were searched for.
+// A wave says how the copies of a message, or the messages with a link or a file, were searched for.
 type wave struct {
 	Of         string `json:"of"`
 	Comparable bool   `json:"comparable"` // false: it has too little text and no file, so it is listed alone
@@ -35,6 +45,10 @@ type wave struct {
 	// Since and Until bound what this page and those before it have searched.
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until"`
+	// Target is set for containsField. Comparable then means that some of it can be searched for.
+	Target *origin.Target `json:"contains,omitempty"`
+	// IsPartial means that there may be more related mail, which no further page has.
+	IsPartial bool `json:"partial,omitempty"`
 
 	Source *tableRow `json:"-"` // nil: a report has no message that the history shows
 	All    []Message `json:"-"` // the rows of all tabs
@@ -44,7 +58,13 @@ type wave struct {
 	id     string                 // under which the source was judged
 	time   time.Time              // when its session began, or else that of the report
 	copies map[string]origin.Copy // by id
+	field  string                 // that has asked for it
+	chosen []string               // the ids that the person has just ticked
+	silent []string               // pods and stores
 }
+
+// IsOfCopies reports whether a wave has only a message's copies.
+func (w *wave) IsOfCopies() bool { return w.field == copiesField }
 
 var (
 	errNoSource     = &web.Failure{Status: http.StatusNotFound, Text: "No message has this number. It may be older than the history.", Field: copiesField}
@@ -66,35 +86,34 @@ func (v *view) CopiesPath(s *story) string {
 	return "/mail?" + copiesField + "=" + url.QueryEscape(s.Outcome.ID)
 }
 
-// findCopies is search for the copies of a message. Attempts are folded for programs too, so that all get the same list.
-func (c *Pages) findCopies(q *web.Call, query tracking.Query, place wavePlace, fields url.Values) (*MailPage, error) {
+// findWave is search for a wave. Attempts are folded for programs too, so that all get the same list.
+func (c *Pages) findWave(q *web.Call, query tracking.Query, place wavePlace, fields url.Values) (*MailPage, error) {
+	named := listWaveFields(fields)
 	switch {
 	case q.Who.Highest() < web.Helpdesk:
 		return nil, web.ErrForbidden
 	case c.site.ReportDesk() == nil:
 		return nil, reports.ErrNoReports
-	case fields.Get("q")+fields.Get("near") != "":
-		return nil, web.BadInput(copiesField, "This cannot be combined with q or near.")
+	case fields.Get("q")+fields.Get("near") != "", len(named) > 1:
+		return nil, web.BadInput(named[0], "This cannot be combined with q or near, or with another of copies_of, related_to and contains.")
 	}
-	w, err := c.findSource(q, strings.TrimSpace(fields.Get(copiesField)))
+	w, err := c.openWave(q, named[0], fields)
 	if err != nil {
 		return nil, err
 	}
-	w.Except = strings.Fields(fields.Get(exceptField))
 	if err := q.TakeTurn(); err != nil {
 		return nil, err
 	}
-	step := origin.Found{Since: w.time, Until: w.time}
-	if w.Comparable {
-		step = c.site.ReportDesk().FindCopies(q.Context(), origin.Search{Of: w.origin, Time: w.time, From: place.from, To: place.to})
+	step, err := c.findIDs(q, w, query, place)
+	if err != nil {
+		return nil, err
 	}
-	w.takeStep(step, place.from == 0)
 	found, err := c.findRowsOf(q, w, query)
 	if err != nil {
 		return nil, err
 	}
 	page := &MailPage{Mail: []Message{}, Copies: w, Pods: []tracking.Pod{}, Since: w.Since, Query: fields, base: query, Verdict: query.Verdict}
-	for _, name := range web.Union(step.Silent, web.NameSilentPods(found.Pods)) { // that others were asked would tell of ids
+	for _, name := range web.Union(w.silent, web.NameSilentPods(found.Pods)) { // that others were asked would tell of ids
 		page.Pods = append(page.Pods, tracking.Pod{Name: name})
 	}
 	switch {
@@ -103,6 +122,7 @@ func (c *Pages) findCopies(q *web.Call, query tracking.Query, place wavePlace, f
 	case step.HasMore:
 		page.Next, page.Unfinished = wavePlace{from: step.Reach}.String(), true
 	}
+	page.Read = page.describe(language.English, c.rights.NowFor(q.Who).Location())
 	page.counted = tracking.Result{Shown: map[tracking.Ending]int{}}
 	for _, m := range w.All {
 		if page.counted.Shown[m.Shown()]++; isInTab(&m, &query) {
@@ -110,6 +130,44 @@ func (c *Pages) findCopies(q *web.Call, query tracking.Query, place wavePlace, f
 		}
 	}
 	return page, nil
+}
+
+// openWave returns the wave that one of the fields asks for, without its rows.
+func (c *Pages) openWave(q *web.Call, field string, fields url.Values) (w *wave, err error) {
+	if text := strings.TrimSpace(fields.Get(field)); field == containsField {
+		w, err = c.readTarget(text)
+	} else {
+		w, err = c.findSource(q, text)
+	}
+	if err != nil {
+		return nil, err
+	}
+	w.field, w.Except = field, strings.Fields(fields.Get(exceptField))
+	if !w.IsOfCopies() && q.PostForm.Has("ticked") { // the command for copies finds its own ticks, so only a report adds one
+		w.chosen = q.PostForm["id"]
+	}
+	return w, nil
+}
+
+// findIDs takes one step of the search for a wave's messages.
+func (c *Pages) findIDs(q *web.Call, w *wave, query tracking.Query, place wavePlace) (step origin.Found, err error) {
+	s := origin.Search{Of: w.origin, Time: w.time, From: place.from, To: place.to}
+	if w.Target != nil {
+		s.Parts = &w.Target.Parts
+	}
+	if step = (origin.Found{Since: w.time, Until: w.time}); w.Comparable {
+		step = c.site.ReportDesk().FindCopies(q.Context(), s)
+	}
+	w.takeStep(step, place.from == 0)
+	switch w.field {
+	case relatedField: // what is new cannot be told step by step
+		w.IsPartial, step.HasMore = step.HasMore, false
+		err = c.addRelated(q, w, query.Owners)
+	case containsField:
+		step.HasMore = step.HasMore && step.Since.After(query.Since)
+		err = c.limitToHistory(q, w, query)
+	}
+	return step, err
 }
 
 // findSource returns the wave of the message or report with an id, without its copies.
@@ -152,6 +210,7 @@ func (c *Pages) findSource(q *web.Call, id string) (*wave, error) {
 // takeStep adds what a step has found. The first page lists the source even if the step has missed it.
 func (w *wave) takeStep(step origin.Found, isFirst bool) {
 	w.Stored, w.Since, w.Until, w.copies = step.IsStored, step.Since, step.Until, map[string]origin.Copy{}
+	w.silent = step.Silent
 	if isFirst && w.id != "" {
 		w.copies[w.id] = origin.Copy{ID: w.id}
 	}
@@ -247,14 +306,20 @@ type wavePlace struct {
 
 func (p wavePlace) String() string { return fmt.Sprintf("%d_%d_%s", p.from, p.to, p.history) }
 
-// cutWavePlace returns the place in the field next of a search for copies, and fields with the history's part of that.
+// cutWavePlace returns the place in the field next of a search for a wave, and fields with the history's part of that.
+// Beside q, such a place shows that the first page has taken the text for links or hashes.
 func cutWavePlace(fields url.Values) (p wavePlace, rest url.Values, _ error) {
 	next := fields.Get("next")
-	if fields.Get(copiesField) == "" || next == "" {
-		return p, fields, nil
+	n, _ := fmt.Sscanf(next, "%d_%d_%s", &p.from, &p.to, &p.history)
+	isPlace, isWave := n >= 2 && p.String() == next, len(listWaveFields(fields)) > 0
+	if isPlace && !isWave && fields.Has("q") {
+		fields, isWave = moveToContains(fields), true
+	}
+	if !isWave || next == "" {
+		return wavePlace{}, fields, nil
 	}
 	const most = int(2 * origin.LongestKeep / time.Minute)
-	if n, _ := fmt.Sscanf(next, "%d_%d_%s", &p.from, &p.to, &p.history); n < 2 || p.String() != next || min(p.from, p.to) < 0 || p.from > most {
+	if !isPlace || min(p.from, p.to) < 0 || p.from > most {
 		return p, nil, web.ErrNext
 	}
 	rest = maps.Clone(fields)

@@ -33,12 +33,19 @@ type suspect struct {
 	origin.Likeness
 	isSource   bool
 	isExcepted bool
+	isChosen   bool             // the person has ticked it, or has searched for its file
 	verdict    *reported.Record // of staff; nil: none
 	isKnown    bool             // its sender was, when the source came
 	sameSender bool             // as the source's, and proven in both
 	hasOthers  bool             // its domain has sent other mail with much the same text or a file of it, such as a footer
 	isImitated bool             // it proves the domain that the source only claims
 }
+
+// These doubts say by themselves what a message shares.
+const (
+	similarText = "Similar text."
+	onlyLink    = "Same link domain."
+)
 
 // doubt returns why a copy is not ticked, or "".
 func (s suspect) doubt() string {
@@ -47,18 +54,22 @@ func (s suspect) doubt() string {
 		return "You have unticked it."
 	case isJudged && s.verdict.Ham:
 		return "Staff have reported it as not spam."
-	case isJudged, s.isSource:
+	case isJudged, s.isSource, s.isChosen:
 		return ""
+	case !s.IsCopy() && s.Link:
+		return onlyLink
+	case !s.IsCopy():
+		return "Same sender."
 	case !s.Text:
 		return "It may be other mail with the same file."
 	case s.Change == origin.Passage:
-		return "It differs in part, and may be other mail."
+		return similarText
 	case s.isImitated:
 		return "It may be the original that was imitated."
 	case s.isKnown && (!s.sameSender || s.Change != origin.Greeting || !s.SameParts): // a stolen account's template is its owner's
 		return "Its sender is known, so it may be genuine."
 	case s.hasOthers && s.Change != origin.Greeting:
-		return "It differs in part, and may be other mail."
+		return similarText
 	}
 	return ""
 }
@@ -85,8 +96,9 @@ func (c *Pages) tickCopies(w *wave) {
 			known[key] = desk.IsKnown(key[0], key[1], ago)
 		}
 		s := suspect{
-			Likeness: one.Likeness, isSource: one.ID == w.id, isExcepted: slices.Contains(w.Except, m.ID),
-			verdict: desk.FindReview(one.ID), hasOthers: hasOthers[policy.DomainOf(m.Sender())],
+			Likeness: one.Likeness, isSource: one.ID == w.id, isExcepted: w.IsExcepted(m.ID),
+			isChosen: slices.Contains(w.chosen, m.ID) || w.Target != nil && one.File,
+			verdict:  desk.FindReview(one.ID), hasOthers: hasOthers[policy.DomainOf(m.Sender())],
 			isKnown:    known[key] || slices.ContainsFunc(o.Findings, func(f tracking.Finding) bool { return catalog.KnowsSender(f.Rule) }),
 			sameSender: one.Name != "" && reported.Hide(one.Name) == reported.Hide(source.Name) && reported.Hide(one.Author) == reported.Hide(source.Author),
 		}
@@ -130,10 +142,19 @@ func (m *Message) listReached() (addresses []string) {
 	return addresses
 }
 
+// JoinReached returns them for table.js, one on each line.
+func (*view) JoinReached(m Message) string { return strings.Join(m.listReached(), "\n") }
+
+// IsExcepted reports whether the person has unticked the copy with an id.
+func (w *wave) IsExcepted(id string) bool { return slices.Contains(w.Except, id) }
+
 // A waveSummary is about the ticked copies of a page.
 type waveSummary struct {
+	Copies      int
+	IDs         []string // with those of their earlier attempts
 	Addresses   []string // that they have reached
-	IsHashed    bool     // these are of no use
+	IsDelivered bool     // some message has reached somebody, ticked or not
+	IsHashed    bool     // their addresses are of no use
 	Senders     int
 	First, Last time.Time
 	Spooled     int      // how many of them wait for the server
@@ -145,8 +166,12 @@ type waveSummary struct {
 func (w *wave) Summary() (s waveSummary) {
 	senders := map[string]bool{}
 	for _, m := range w.All { // the newest first
+		reached := m.listReached()
+		if reached != nil {
+			s.IsDelivered, s.IsHashed = true, s.IsHashed || m.outcome.IsHashed()
+		}
 		switch {
-		case slices.Contains(w.Except, m.ID):
+		case w.IsExcepted(m.ID):
 			s.Except = append(s.Except, m.ID)
 			continue
 		case !m.Copy.Ticked:
@@ -156,9 +181,8 @@ func (w *wave) Summary() (s waveSummary) {
 			s.Spooled++
 		}
 		senders[m.Sender()], s.First, s.Last = true, m.Time, cmp.Or(s.Last, m.Time)
-		if reached := m.listReached(); reached != nil {
-			s.Addresses, s.IsHashed = append(s.Addresses, reached...), s.IsHashed || m.outcome.IsHashed()
-		}
+		s.Copies, s.Addresses = s.Copies+1, append(s.Addresses, reached...)
+		s.IDs = append(append(s.IDs, m.ID), m.Copy.Earlier...)
 	}
 	s.Addresses, s.Senders = slices.Compact(slices.Sorted(slices.Values(s.Addresses))), len(senders)
 	return s
@@ -210,7 +234,7 @@ func (v *view) DescribeCopy(l *likeness) string {
 	for _, word := range l.Same {
 		words = append(words, v.Language().Text(word))
 	}
-	if words == nil {
+	if words == nil || l.Doubt == similarText || l.Doubt == onlyLink {
 		return ""
 	}
 	return v.Language().Text("Same: {1}.", strings.Join(words, ", "))

@@ -24,6 +24,8 @@ type ReportDesk struct {
 	// FindOrigin returns the sketches of a message, or else that of a report. The error is as of origin.Memory.Find.
 	FindOrigin func(ctx context.Context, message, report string) (origin.Origin, error)
 	FindCopies func(context.Context, origin.Search) origin.Found
+	// NewTarget is origin.NewTarget with the secrets and the sites in force.
+	NewTarget func(hosts []string, hashes [][]byte) (origin.Target, error)
 	// IsKnown reports whether a sender is a known one for the tenant of a domain, or for all if that is "". The time
 	// since ago does not count for that.
 	IsKnown func(domain, sender string, ago time.Duration) bool

@@ -104,7 +104,7 @@ func TestWhoElseGotThis(t *testing.T) {
 		help.wantCopies(first, "", "ann bob cem")
 		help.wantCopies(short, "", "short")
 		help.see("GET /mail/"+first, "/mail?copies_of="+first)
-		help.see("GET /mail?copies_of="+first, "It has reached 3 recipients.", "Block 3 senders", "sluice dovecot junk "+first,
+		help.see("GET /mail?copies_of="+first, "Found 3 copies.", "That mail has reached 3 recipients.", "Block 3 senders", "sluice dovecot junk "+first,
 			"ann@school.test, bob@school.test, cem@school.test", "!firm", "!honest", "!not stored here")
 		help.see("GET /mail?copies_of="+first+"&format=csv", ",id,same,ticked,doubt", first+",text,true,")
 		help.see("GET /mail?copies_of="+short, "too little text", "/mail?from=a%40far.test")
@@ -178,7 +178,7 @@ func TestReleasedCopyIsListedAsDelivered(t *testing.T) {
 	first := s.post(stranger, "a@lure.test", annAtSchool, prose(1, 70))
 	held := s.post(stranger, "a@lure.test", bobAtSchool, prose(1, 70))
 	ops := signIn(t, s.Proxy, "operator", "")
-	ops.see("GET /mail?copies_of="+first, "It has reached 1 recipient.")
+	ops.see("GET /mail?copies_of="+first, "That mail has reached 1 recipient.")
 	ops.see("POST /mail release=" + held)
 	var rows []listedCopy
 	smtptest.Await(t, smtptest.Patience, "the release", func() bool { rows = ops.listCopies(first, ""); return rows[0].Verdict == "delivered" })
@@ -186,7 +186,7 @@ func TestReleasedCopyIsListedAsDelivered(t *testing.T) {
 		t.Errorf("got %+v", rows)
 	}
 	ops.wantCopies(rows[0].ID, "", "ann bob")
-	ops.see("POST /mail?copies_of="+first+" do=spam&id="+first+"&id="+rows[0].ID, "It has reached 2 recipients.", "2 messages reported as spam")
+	ops.see("POST /mail?copies_of="+first+" do=spam&id="+first+"&id="+rows[0].ID, "That mail has reached 2 recipients.", "2 messages reported as spam")
 }
 
 func TestSpooledCopyIsListedAndReported(t *testing.T) {

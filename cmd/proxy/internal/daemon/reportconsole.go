@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/console"
+	"sluice/filter/sites"
 	"sluice/internal/filter/origin"
 	"sluice/internal/filter/reported"
 	"sluice/internal/ui/backend"
@@ -104,6 +105,9 @@ func (rp *reporting) consoleDesk(origins *origin.Memory) *backend.ReportDesk {
 			return known.Is(cmp.Or(rp.site.Policy().TenantOf(domain), domain), sender)
 		},
 		FindCopies: origins.FindCopies,
+		NewTarget: func(hosts []string, hashes [][]byte) (origin.Target, error) {
+			return origin.NewTarget(rp.pod.Keys(seedPurpose), cmp.Or(rp.site.Config().KnownSites, sites.Default()), hosts, hashes)
+		},
 		FindOrigin: func(ctx context.Context, message, report string) (o origin.Origin, err error) {
 			if o, err = origins.Find(ctx, message); len(o.Sketch) > 0 {
 				return o, nil

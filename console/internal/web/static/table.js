@@ -148,8 +148,29 @@
     enqueue(task);
   });
 
-  // The number of senders on this button is that of the boxes as the server has ticked them.
-  desk.addEventListener("change", () => find("#block-ticked")?.replaceChildren(find("#block-ticked").dataset.plain));
+  // followTicks does to the steps of a wave what JunkCommand and Summary do for the ticks that the page came with.
+  function followTicks() {
+    const boxes = new Map([...desk.querySelectorAll(".rows [name=id]")].map((box) => [box.value, box]));
+    if ([...boxes.values()].some((box) => box.checked !== box.defaultChecked)) {
+      for (const counted of desk.querySelectorAll(".wave [data-plain]")) counted.replaceChildren(counted.dataset.plain);
+    }
+    const command = find("#junk-command");
+    if (!command) return;
+    const rows = [...find("#wave-rows").children].map((row) => row.dataset); // of all tabs
+    const isTicked = (row) => boxes.get(row.key)?.checked ?? "ticked" in row;
+    const ticked = rows.filter(isTicked), { source, tenant } = command.dataset;
+    const except = rows.filter((row) => !isTicked(row) && ("ticked" in row || "excepted" in row));
+    const words = source && ticked.every((row) => "ticked" in row)
+      ? [source + tenant, ...except.map((row) => row.key)].join(" --except ")
+      : `--only ${ticked.map((row) => row.ids).join(" ")}${tenant}`;
+    command.textContent = ticked.length ? `sluice dovecot junk ${words}` : "";
+    command.hidden = !ticked.length;
+    find("#junk-none").hidden = !command.hidden;
+    const addresses = new Set(ticked.flatMap((row) => row.reached.split("\n")).filter(Boolean));
+    find("#addresses")?.replaceChildren([...addresses].sort().join(", "));
+  }
+  desk.addEventListener("change", followTicks);
+  addEventListener("pageshow", () => setTimeout(followTicks)); // Back restores the boxes without an event
 
   // What delivers, deletes or changes a list can change any row, and loads the page anew.
   desk.addEventListener("submit", (e) => {

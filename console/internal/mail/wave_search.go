@@ -1,0 +1,133 @@
+package mail
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"sluice/console/internal/web"
+	"sluice/internal/parse/indicator"
+	"sluice/internal/ui/backend"
+	"sluice/internal/ui/language"
+	"sluice/tracking"
+)
+
+// The history has no links and no hashes of files, and sketches have only some. An empty result is taken for an
+// all-clear, so each says what was searched.
+
+var errNoTarget = web.BadInput(containsField, fmt.Sprintf("Name at most %d links, domains or SHA-256 hashes, and nothing else.", indicator.Most))
+
+// readTarget returns the wave of the mail with the links or files that a text names, without its rows.
+func (c *Pages) readTarget(text string) (*wave, error) {
+	named, ok := indicator.Read(text)
+	if !ok {
+		return nil, errNoTarget
+	}
+	t, err := c.site.ReportDesk().NewTarget(named.Hosts, named.Hashes)
+	return &wave{Of: text, Target: &t, Comparable: len(t.Links)+len(t.Files) > 0, time: c.setup.Now()}, err
+}
+
+// moveToContains returns the fields of a search with its text taken as links and hashes.
+func moveToContains(fields url.Values) url.Values {
+	moved := maps.Clone(fields)
+	moved.Set(containsField, fields.Get("q"))
+	moved.Del("q")
+	return moved
+}
+
+// searchSketches completes the result of a search in the history. If that has no such mail, and the text is a link or a
+// hash, it returns the mail that contains it.
+func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPage, error) {
+	named, isNamed := indicator.Read(s.typed)
+	page.mayBeContent = isNamed || len(s.text.Words) > 0 && !page.reading.namesIDs()
+	page.lacksSubjects = !c.keepsSubjects()
+	if !isNamed || q.Who.Highest() < web.Helpdesk || c.site.ReportDesk() == nil {
+		return page, nil
+	}
+	fields := moveToContains(page.Query)
+	page.ContainsPath = pathWith("/mail", fields, "next", "", "skip", "", "open", "")
+	isTab := s.base.Verdict != "" || s.base.Shown != nil || s.base.Would != "" || s.base.Shadow
+	switch {
+	case len(page.Mail) > 0, s.base.Next != "", q.Header.Get(refreshField) != "":
+		return page, nil
+	case named.IsPlain && (page.Next != "" || isTab && s.mayFind(q.Context(), page.reading)): // a sender's mail may yet come
+		return page, nil
+	}
+	found, err := c.findWave(q, s.base, wavePlace{}, fields)
+	if err != nil || !named.IsPlain || len(found.Copies.All) > 0 {
+		return found, err
+	}
+	page.searched = found.Copies
+	for _, p := range found.Pods {
+		if !slices.Contains(page.Pods, p) {
+			page.Pods = append(page.Pods, p)
+		}
+	}
+	return page, nil
+}
+
+// limitToHistory narrows the time that a wave claims to have searched to that of which rows can be found.
+func (c *Pages) limitToHistory(q *web.Call, w *wave, asked tracking.Query) error {
+	older, err := c.Mail.Search(q.Context(), tracking.Query{Owners: asked.Owners, Since: w.Since, Until: w.Since.Add(time.Second), Attempts: true, Limit: 1})
+	w.Since = slices.MaxFunc([]time.Time{w.Since, older.Since, asked.Since}, time.Time.Compare)
+	if !asked.Until.IsZero() && asked.Until.Before(w.Until) {
+		w.Until = asked.Until
+	}
+	return err
+}
+
+func (c *Pages) keepsSubjects() bool {
+	history, ok := c.Site.(backend.History)
+	return !ok || history.KeepsSubjects()
+}
+
+// KeepsSubjects reports whether the search field can offer subjects.
+func (v *view) KeepsSubjects() bool { return v.pages.keepsSubjects() }
+
+// describe says in sentences what was searched, and what not.
+func (p *MailPage) describe(l *language.Language, zone *time.Location) string {
+	if p.Copies != nil {
+		return p.Copies.describeTarget(l, zone)
+	}
+	all := []string{p.reading.describe(l, p.base, zone)}
+	if p.searched != nil {
+		all = append(all, p.searched.describeTarget(l, zone), l.Text("Texts and most file names were not searched."))
+	} else if p.mayBeContent {
+		all = append(all, l.Text("Texts, links, attachments and most file names were not searched."))
+	}
+	if p.mayBeContent && p.lacksSubjects {
+		all = append(all, l.Text("Subjects and senders’ names are not stored here, except in the quarantine."))
+	}
+	return l.Join(all...)
+}
+
+func (w *wave) describeTarget(l *language.Language, zone *time.Location) string {
+	if w.Target == nil {
+		return ""
+	}
+	var all []string
+	if names := w.Target.Unsearched; names != nil {
+		all = append(all, l.Text("{1} cannot be searched.", strings.Join(names, ", ")))
+	}
+	if names := w.Target.Domains; names != nil {
+		all = append(all, l.Text("Searched for links to {1}.", strings.Join(names, ", ")))
+	}
+	if names := w.Target.SHA256; names != nil {
+		all = append(all, l.Text("Searched for files with the SHA-256 {1}.", strings.Join(names, ", ")))
+	}
+	named, _ := indicator.Read(w.Of)
+	if named.Hosts != nil {
+		all = append(all, l.Text("Sluice knows only the domains of about the first four links of a message, and not those of shorteners or hosting sites."))
+	}
+	if named.Hashes != nil {
+		all = append(all, l.Text("Sluice knows only the SHA-256 of the first four attachments, and not that of files in archives or of most pictures."))
+	}
+	if w.Comparable {
+		period := describePeriod(l, w.Since.In(zone), w.Until.In(zone)) + " (" + zone.String() + ")"
+		all = append(all, l.Text("Only incoming mail {1} was searched.", period))
+	}
+	return l.Join(all...)
+}
