@@ -1,0 +1,111 @@
+package daemon
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"sluice/internal/testkit/smtptest"
+)
+
+// A fateSite gives each message 20 points. The name of a mailbox says what then becomes of it.
+type fateSite struct {
+	*correctedSite
+	ops  consoleUser
+	sent int
+}
+
+const fateSettings = `user_rules: [{name: points, when: 'true', score: 20}]
+quarantine: vault
+mailboxes:
+  tag@school.test: {thresholds: {tag: 10}}
+  hold@school.test: {thresholds: {tag: 9, quarantine: 10}}
+  hold2@school.test: {thresholds: {tag: 9, quarantine: 11}}
+  strict@school.test: {thresholds: {tag: 9, reject: 10}}
+  allow@school.test: {thresholds: {tag: 9, quarantine: 10}, allow: [far.test]}
+  block@school.test: {block: [far.test]}
+`
+
+func startFateSite(t *testing.T, isShadow bool) *fateSite {
+	s := startCorrectedSite(t, "")
+	server := &smtptest.Server{Hook: func(c smtptest.Command) smtptest.Answer {
+		name, _, _ := strings.Cut(strings.TrimPrefix(c.Line, "RCPT TO:<"), "@")
+		return smtptest.Answer{Reply: map[string]string{"full": "552 5.2.2 Mailbox full", "busy": "450 4.2.0 Busy"}[name]}
+	}}
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(server.Close)
+	s.file = strings.Replace(s.file, s.remote.Addr(), server.Addr(), 1) + fateSettings
+	s.file += fmt.Sprintf("vault: {key: %s}\nshadow: %t\n", vaultKeyFile(t), isShadow)
+	s.remote = server
+	s.restart()
+	return &fateSite{correctedSite: s, ops: signIn(t, s.Proxy, "operator", "")}
+}
+
+// send makes one attempt, and returns its id.
+func (s *fateSite) send(to ...string) string {
+	s.sent++
+	from := fmt.Sprintf("s%d@far.test", s.sent)
+	c := smtptest.Dial(s.t, s.mailSockets()[0].Addr().String(), farServer)
+	defer c.Close()
+	c.Hello()
+	c.Do("MAIL FROM:<" + from + ">")
+	isTaken := false
+	for _, one := range to {
+		isTaken = c.Do("RCPT TO:<" + one + ">")[0] == '2' || isTaken
+	}
+	if isTaken {
+		c.Data(mailOf(from, fmt.Sprint(s.sent), "Hello\r\n"))
+	}
+	c.Do("QUIT")
+	var list struct{ Mail []struct{ ID string } }
+	smtptest.Await(s.t, smtptest.Patience, "its record", func() bool {
+		json.Unmarshal(s.ops.want(200, "GET /mail?from="+from), &list)
+		return len(list.Mail) > 0
+	})
+	return list.Mail[0].ID
+}
+
+func (s *fateSite) wantExplained(id, text string) {
+	s.t.Helper()
+	out := httptest.NewRecorder()
+	if s.senders.serveExplain(out, httptest.NewRequest("GET", "/-/explain?subject="+id, nil)); !strings.Contains(out.Body.String(), text) {
+		s.t.Errorf("explain lacks %q: %s", text, out.Body)
+	}
+}
+
+func TestAllViewsTellOneFate(t *testing.T) {
+	for _, c := range []struct {
+		to                  string // the first one asks
+		own, staff, verdict string
+		hour                [3]int // delivered, refused, waiting
+		overview            string
+	}{
+		{"ann bob", "Delivered", "Delivered", "delivered", [3]int{1, 0, 0}, "delivered"},
+		{"hold hold2", "Held", "Quarantined", "quarantined", [3]int{}, "held"},
+		{"block", "Refused", "Rejected", "rejected", [3]int{}, "refused"},
+	} {
+		t.Run(c.to, func(t *testing.T) {
+			s, to := startFateSite(t, false), strings.Fields(strings.ReplaceAll(c.to+" ", " ", "@school.test "))
+			id := s.send(to...)
+			signIn(t, s.Proxy, "user", to[0]).see("GET /mail/"+id, "<h1>"+c.own)
+			s.ops.see("GET /mail/"+id, ">"+c.staff)
+			if _, row, _ := strings.Cut(s.ops.see("GET /mail?rcpt="+to[0]), "<tbody>"); !strings.Contains(row, ">"+c.staff+"<") {
+				t.Errorf("the row lacks %q: %s", c.staff, row)
+			}
+			s.wantExplained(id, ": "+c.verdict)
+			s.ops.see("GET /api/v1/mail", `"`+c.verdict+`"`) // which trace prints
+			if h := s.status.gatherStatus(t.Context()).Mail; [3]int{h.Delivered, h.Refused, h.Waiting} != c.hour {
+				t.Errorf("the last hour: %+v", h)
+			}
+			var overview struct{ Total map[string]any }
+			if json.Unmarshal(s.ops.want(200, "GET /overview"), &overview); overview.Total[c.overview] != 1.0 {
+				t.Errorf("the overview: %v", overview)
+			}
+			s.ops.see("GET /overview/hours", ">1 message in")
+		})
+	}
+}
