@@ -75,6 +75,8 @@ type recipient struct {
 	Rule    string `json:"rule,omitempty"`
 	Reply   string `json:"reply,omitempty"` // only of outgoing mail, as is TLS
 	TLS     string `json:"tls,omitempty"`
+
+	part *tracking.Outcome // for it and those who fared alike
 }
 
 func MessageOf(o *tracking.Outcome) Message {
@@ -84,8 +86,14 @@ func MessageOf(o *tracking.Outcome) Message {
 		Reason: strings.TrimSuffix(tracking.Sentence(because(o)), "."), Score: o.Score, Size: o.Size, Peer: o.Peer, Held: o.Ending() == tracking.Held, Ending: o.Ending(),
 		To: make([]recipient, len(o.To)), outcome: o, released: isReleased(o), MailingList: web.Plain(o.List),
 	}
+	parts := map[string]*tracking.Outcome{}
+	for _, part := range o.Split() {
+		for _, to := range part.To {
+			parts[to.Address] = part
+		}
+	}
 	for i, to := range o.To {
-		m.To[i] = recipient{Address: web.Plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule}
+		m.To[i] = recipient{Address: web.Plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule, part: parts[to.Address]}
 	}
 	if m.Name = web.Plain(o.HeaderFrom); o.Hold != "" {
 		m.Name, _ = fieldtext.SplitFrom(m.Name)

@@ -71,10 +71,7 @@ var safetyWords = map[string]string{
 // Fates returns the fate of each recipient of outgoing mail.
 func (m Message) Fates() (all []fate) {
 	for _, to := range m.To {
-		own := tracking.Outcome{Verdict: m.Verdict, Rule: m.Rule}
-		if to.Verdict != "" {
-			own.Verdict, own.Rule = to.Verdict, to.Rule
-		}
+		own := tracking.Outcome{Verdict: to.part.Verdict, Rule: to.part.Rule}
 		all = append(all, fate{to, own.Ending(), sentWords[own.Ending()], tracking.Sentence(becauseOutgoing(&own)), safetyWords[to.TLS]})
 	}
 	return all

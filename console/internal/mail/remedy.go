@@ -15,10 +15,12 @@ import (
 
 // remedies returns the entries that would let a stopped message pass and that p may add.
 func (c *Pages) remedies(p *web.Person, o *tracking.Outcome) []Remedy {
-	if !remedy.IsStopped(o) {
-		return []Remedy{}
-	}
-	return c.offer(p, o, settings.Allow, c.entriesFor(p, o)...)
+	return c.offerFor(p, c.listAllowable(o), settings.Allow, c.entriesFor(p, o))
+}
+
+// listAllowable returns the recipients for whom a message was stopped, and whom it would reach from an allowed sender.
+func (c *Pages) listAllowable(o *tracking.Outcome) []remedy.Case {
+	return slices.DeleteFunc(c.site.Adviser().ListStopped(o), func(one remedy.Case) bool { return len(one.Obstacles()) > 0 })
 }
 
 func (c *Pages) entriesFor(p *web.Person, o *tracking.Outcome) []string {
@@ -35,6 +37,11 @@ func (c *Pages) offer(p *web.Person, o *tracking.Outcome, list string, entries .
 	cases := slices.DeleteFunc(c.site.Adviser().Cases(o), func(one remedy.Case) bool {
 		return list == settings.Allow && remedy.IsStopped(o) && len(one.Obstacles()) > 0 || list == ruleset.Exception && !one.WouldPassWithout(web.FileTypeRule)
 	})
+	return c.offerFor(p, cases, list, entries)
+}
+
+// offerFor is offer for some of the recipients.
+func (c *Pages) offerFor(p *web.Person, cases []remedy.Case, list string, entries []string) []Remedy {
 	all := []Remedy{}
 	for _, entry := range entries {
 		for i, one := range slices.Concat(cases, cases) {
@@ -66,10 +73,7 @@ const mostListNotes = 5
 
 // ExplainLists says why entries did not count for a message, or would not.
 func (v *view) ExplainLists(s *story) (all []remedy.Sentence) {
-	if !remedy.IsStopped(s.Outcome) {
-		return nil
-	}
-	for _, one := range v.pages.site.Adviser().Cases(s.Outcome) {
+	for _, one := range v.pages.site.Adviser().ListStopped(s.Outcome) {
 		role := v.pages.rights.Over(v.Call.Who, one.Mailbox) // an alias may lead to another tenant
 		for _, said := range one.Explain(role >= web.Helpdesk) {
 			if role != web.Nobody && len(all) < mostListNotes && !slices.Contains(all, said) {

@@ -42,7 +42,7 @@ func (a Adviser) Entries(o *tracking.Outcome, isStaff bool) []string {
 	case all[0] == "" && o.From == "" && o.Proof != policy.Forged: // anybody can use the null sender, so only from this server
 		all[0] = "<> " + o.Peer.String()
 	case !isStaff || bound == "":
-	case needsNetwork(o):
+	case slices.ContainsFunc(o.Split(), needsNetwork):
 		all[0] = bound
 	default:
 		all = append(all, bound)
@@ -105,12 +105,19 @@ func (a Adviser) Cases(o *tracking.Outcome) (all []Case) {
 	if o.IsHashed() || o.IsOutgoing() {
 		return nil
 	}
-	for i, r := range o.To {
-		if to, err := policy.ParseMailbox(tracking.QuoteAddress(r.Address)); err == nil {
-			all = append(all, Case{string(a.Policy.Person(to).AppendAddress(nil)), a, o, i, o.Origin(), to})
+	for _, part := range o.Split() {
+		for i, r := range part.To {
+			if to, err := policy.ParseMailbox(tracking.QuoteAddress(r.Address)); err == nil {
+				all = append(all, Case{string(a.Policy.Person(to).AppendAddress(nil)), a, part, i, o.Origin(), to})
+			}
 		}
 	}
 	return all
+}
+
+// ListStopped returns the Cases of the recipients for whom a message IsStopped.
+func (a Adviser) ListStopped(o *tracking.Outcome) []Case {
+	return slices.DeleteFunc(a.Cases(o), func(c Case) bool { return !IsStopped(c.outcome) })
 }
 
 // Helps reports whether an entry in a mailbox's allow list lets mail through that only its points have stopped.
@@ -195,10 +202,7 @@ func (c Case) replay() *policy.Case {
 func (c Case) findStopping(replay *policy.Case) (rules []string) {
 	o, to := c.outcome, c.outcome.To[c.place]
 	decided := o.Rule
-	if to.Verdict != "" {
-		decided = to.Rule
-	}
-	if o.Threshold > 0 && decided == o.Rule || to.Weight.Action.Over(to.Weight.Least) && !catalog.Find(decided).IsFixed() {
+	if o.Threshold > 0 || to.Weight.Action.Over(to.Weight.Least) && !catalog.Find(decided).IsFixed() {
 		decided = "" // it only had the most points
 	}
 	would, _ := o.Would()

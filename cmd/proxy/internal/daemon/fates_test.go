@@ -109,3 +109,13 @@ func TestAllViewsTellOneFate(t *testing.T) {
 		})
 	}
 }
+
+func TestRemediesNameOnlyWhoWasStopped(t *testing.T) {
+	s := startFateSite(t, false)
+	id := s.send(annAtSchool, "hold@school.test", "full@school.test")
+	var story struct{ Remedies []struct{ Owner string } }
+	if json.Unmarshal(s.ops.want(200, "GET /mail/"+id), &story); fmt.Sprint(story.Remedies) != "[{hold@school.test} {school.test}]" {
+		t.Errorf("remedies: %v", story.Remedies)
+	}
+	s.wantExplained(id, "add to the settings of hold@school.test")
+}

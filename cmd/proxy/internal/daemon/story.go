@@ -104,11 +104,8 @@ func tellMessage(a remedy.Adviser, o *tracking.Outcome) MessageStory {
 	note(strings.TrimSuffix("Verdict: "+o.Verdict+", rule "+o.Rule, ", rule "), "")
 	from := remedy.DescribeSender(o)
 	note(language.English.Text(from.Text, from.First), "")
-	if !remedy.IsStopped(o) {
-		return s
-	}
 	entries := a.Entries(o, true)
-	for _, one := range a.Cases(o) {
+	for _, one := range a.ListStopped(o) {
 		for _, said := range one.Explain(true) {
 			note(language.English.Text(said.Text, said.First, said.Second), "")
 		}
