@@ -16,6 +16,8 @@ import (
 type course struct {
 	all []attempt         // the first one first
 	row *tracking.Outcome // the attempt that has taken the place of the story's; nil: none
+	// later has, by address, the last attempt for each recipient for whom one has followed.
+	later map[string]*tracking.Outcome
 }
 
 // An attempt is one line of a course.
@@ -63,6 +65,7 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 		return k
 	}
 	places := retries.Fold(stepsOf(mail), 0)
+	last := map[uint64]*tracking.Outcome{} // by envelope
 	for i, p := range slices.Backward(places) {
 		if p.Message != places[own].Message {
 			continue
@@ -70,12 +73,31 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 		a := attempt{tableRow: &tableRow{Message: MessageOf(&mail[i])}}
 		for n, s := range mail[i].Steps {
 			a.isOpen = a.isOpen || s.State.IsOpen() && !p.Followed[n]
+			if s.State != retries.Futile {
+				last[s.Envelope] = &mail[i]
+			}
 		}
 		a.IsAlike = len(k.all) > 0 && k.all[len(k.all)-1].Reason == a.Reason
 		k.all = append(k.all, a)
 	}
 	if row := places[own].Row; row >= 0 && row != own {
 		k.row = &mail[row]
+	}
+	k.later = map[string]*tracking.Outcome{}
+	for n, s := range mail[own].Steps {
+		if places[own].Followed[n] {
+			k.later[mail[own].To[n].Address] = last[s.Envelope]
+		}
+	}
+	return k
+}
+
+// narrowTo returns the course for some recipients. It has a row only if an attempt has followed for each of them.
+func (k course) narrowTo(recipients []tracking.Recipient) course {
+	for _, to := range recipients {
+		if k.row = k.later[to.Address]; k.row == nil {
+			break
+		}
 	}
 	return k
 }

@@ -216,7 +216,17 @@ func (r *tableRow) explain(l *language.Language) string {
 	return l.Join(all...)
 }
 
-func (v *view) Explain(r *tableRow) string { return r.explain(v.Language()) }
+// Explain is explain in the page's language. If the recipients fared differently, it says who did not simply get the message.
+func (v *view) Explain(r *tableRow) string {
+	l := v.Language()
+	var all []string
+	for _, part := range r.Results() {
+		if part != r && part.Shown() != tracking.Delivered {
+			all = append(all, l.Text("{1} for {2}", l.Text(part.Word()), v.WhomCell(part))+":", part.explain(l))
+		}
+	}
+	return cmp.Or(l.Join(all...), r.explain(l))
+}
 
 // Cell cuts a text to more than a cell shows: 80 characters.
 func (v *view) Cell(text string) string { return wire.OneLine(text, 80) }

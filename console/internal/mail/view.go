@@ -11,7 +11,6 @@ import (
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/internal/mail/bodytext"
-	"sluice/internal/ui/language"
 	"sluice/quarantine"
 	"sluice/tracking"
 )
@@ -29,22 +28,14 @@ func (v *view) Whom(m Message) string {
 	return v.Language().Text(m.Whom())
 }
 
-// Recipients lists addresses, each with its own outcome if it has one. Staff get the verdict of the log.
+// Recipients lists addresses.
 func (v *view) Recipients(all []recipient) string {
 	if len(all) == 0 {
 		return v.Whom(Message{})
 	}
 	var named []string
 	for _, to := range all {
-		switch {
-		case to.Verdict == "":
-			named = append(named, to.Address)
-		case v.Staff() || v.Language() == language.English:
-			named = append(named, to.Address+" ("+to.Verdict+")")
-		default:
-			ending := (&tracking.Outcome{Verdict: to.Verdict}).Ending()
-			named = append(named, to.Address+" ("+v.Language().Text(language.Capitalise(string(ending)))+")")
-		}
+		named = append(named, to.Address)
 	}
 	return strings.Join(named, ", ")
 }

@@ -45,6 +45,8 @@ func (s *story) Headline() string {
 		tracking.Waiting: "Not yet delivered", tracking.Refused: "Refused",
 	}[s.Ending]
 	switch why := because(o); {
+	case len(s.Parts()) > 1:
+		return "The result differs by recipient"
 	case o.Verdict == "diverted":
 		return "Delivered to another server"
 	case s.RetryPath() != "" && s.Ending == tracking.Waiting:
@@ -102,6 +104,28 @@ func (c *Pages) AnswerFor(o *tracking.Outcome, remedied bool) string {
 }
 
 func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, remedied bool) string {
+	var texts []string
+	whom := map[string][]string{} // by text
+	for _, part := range o.Split() {
+		text := c.answerPart(l, part, remedied && len(c.listAllowable(part)) > 0)
+		if whom[text] == nil {
+			texts = append(texts, text)
+		}
+		for _, to := range MessageOf(part).To {
+			whom[text] = append(whom[text], to.Address)
+		}
+	}
+	if len(texts) > 1 {
+		for i, text := range texts {
+			texts[i] = l.Text("To {1}", strings.Join(whom[text], ", ")) + "\n" + language.Capitalise(text)
+		}
+	}
+	text := strings.Join(texts, "\n\n")
+	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.setup.BrandOf(policy.TenantOwner+o.Tenant).Name, c.nameOrganisation(o))
+}
+
+// answerPart returns what the answer says about recipients who fared alike.
+func (c *Pages) answerPart(l *language.Language, o *tracking.Outcome, remedied bool) string {
 	t := c.setup.Tenant(o.Tenant)
 	when := web.DateWithZone(l, o.Time.In(cmp.Or(t.Zone, time.UTC)))
 	var text string
@@ -123,7 +147,7 @@ func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, remedied boo
 			text += "\n\n" + l.Text(h.Do+". "+h.How)
 		}
 	}
-	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.setup.BrandOf(policy.TenantOwner+o.Tenant).Name, c.nameOrganisation(o))
+	return text
 }
 
 // isNoMailbox reports whether the server that has refused a message says that there is no such mailbox.

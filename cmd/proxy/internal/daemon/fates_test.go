@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -87,6 +88,9 @@ func TestAllViewsTellOneFate(t *testing.T) {
 		{"ann bob", "Delivered", "Delivered", "delivered", [3]int{1, 0, 0}, "delivered"},
 		{"hold hold2", "Held", "Quarantined", "quarantined", [3]int{}, "held"},
 		{"block", "Refused", "Rejected", "rejected", [3]int{}, "refused"},
+		{"hold allow", "Held", "Quarantined", "quarantined", [3]int{1, 0, 0}, "delivered"},
+		{"block bob", "Refused", "Rejected", "rejected", [3]int{1, 0, 0}, "delivered"},
+		{"full bob", "Refused", "Rejected", "refused_by_server", [3]int{1, 1, 0}, "delivered"},
 	} {
 		t.Run(c.to, func(t *testing.T) {
 			s, to := startFateSite(t, false), strings.Fields(strings.ReplaceAll(c.to+" ", " ", "@school.test "))
@@ -118,4 +122,23 @@ func TestRemediesNameOnlyWhoWasStopped(t *testing.T) {
 		t.Errorf("remedies: %v", story.Remedies)
 	}
 	s.wantExplained(id, "add to the settings of hold@school.test")
+}
+
+func TestAnswerClaimsNoArrivalForAll(t *testing.T) {
+	s := startFateSite(t, false)
+	var story struct{ Answer string }
+	json.Unmarshal(s.ops.want(200, "GET /mail/"+s.send(annAtSchool, "tag@school.test", "block@school.test", "full@school.test")), &story)
+	if !regexp.MustCompile(`To ann@school.test, tag@school.test\n.*has arrived.*\n\nTo block@.*\n.*by mistake.*\n\nTo full@.*\n.*not accepted`).MatchString(story.Answer) {
+		t.Error(story.Answer)
+	}
+}
+
+func TestReleaseChangesOnlyItsRecipientsFate(t *testing.T) {
+	s := startFateSite(t, false)
+	id := s.send(annAtSchool, "hold@school.test", "full@school.test")
+	s.ops.see("GET /mail/"+id, "Decide about this message")
+	s.ops.see("POST /mail do=release&id=" + id)
+	smtptest.Await(t, smtptest.Patience, "the release", func() bool { return strings.Contains(s.ops.see("GET /mail/"+id), "released since") })
+	s.ops.see("GET /mail/"+id, "!Decide about this message", "has accepted it", "Its sender was told")
+	s.ops.see("GET /mail", ">Rejected</div>", "!>Quarantined</div>")
 }

@@ -102,6 +102,11 @@ func tellMessage(a remedy.Adviser, o *tracking.Outcome) MessageStory {
 		}
 	}
 	note(strings.TrimSuffix("Verdict: "+o.Verdict+", rule "+o.Rule, ", rule "), "")
+	for _, part := range o.Split() {
+		if part != o {
+			note(describePart(part), "")
+		}
+	}
 	from := remedy.DescribeSender(o)
 	note(language.English.Text(from.Text, from.First), "")
 	entries := a.Entries(o, true)
@@ -118,4 +123,17 @@ func tellMessage(a remedy.Adviser, o *tracking.Outcome) MessageStory {
 		}
 	}
 	return s
+}
+
+// describePart returns the verdict for some recipients who fared alike.
+func describePart(part *tracking.Outcome) string {
+	var whom []string
+	for _, to := range part.To {
+		whom = append(whom, tracking.QuoteAddress(to.Address))
+	}
+	text := "For " + strings.Join(whom, ", ") + ": " + part.Verdict
+	if part.Tagged {
+		text += " with a tag"
+	}
+	return strings.TrimSuffix(text+", rule "+part.Rule, ", rule ")
 }
