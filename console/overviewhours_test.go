@@ -63,8 +63,8 @@ func (w *world) fillHours() {
 	forwarded.Route, forwarded.Relay = policy.OutgoingRoute, tracking.Relay{Client: "server", Forwarded: true}
 	for _, o := range []*tracking.Outcome{
 		outcome(24*time.Hour, "old", "rejected", "win@spam.test", ann),
-		hold(outcome(5*time.Hour, "a", "", "win@spam.test", ann), "Win", "Prize", "score", 11),
-		hold(outcome(4*time.Hour, "again", "", "win@spam.test", ann), "Win", "Prize", "score", 11),
+		hold(outcome(5*time.Hour, "again", "", "win@spam.test", ann), "Win", "Prize", "score", 11),
+		hold(outcome(4*time.Hour, "a", "", "win@spam.test", ann), "Win", "Prize", "score", 11),
 		outcome(3*time.Hour, "b", "rejected", "Win+2@Spam.test", ann, "ann+shop@school.test", tom),
 		outcome(3*time.Hour, "c", "greylisted", "win@spam.test", ann),
 		outcome(2*time.Hour, "d", "rejected", "", tom), shadowed,
@@ -93,7 +93,7 @@ func TestOverviewByHours(t *testing.T) {
 			t.Errorf("%s: the columns lead to %v messages", path, linked)
 		}
 	}
-	wantOnPage(t, text(w.as("admin", "school").get("/overview/hours")), "Europe/Berlin", "Thu 10:00: 1 quarantined", "Thu 14:00: 1 rejected", "Thu 15:00: 1 delivered")
+	wantOnPage(t, text(w.as("admin", "school").get("/overview/hours")), "Europe/Berlin", "Thu 11:00: 1 quarantined", "Thu 14:00: 1 rejected", "Thu 15:00: 1 delivered")
 	wantOnPage(t, readTop(t, ops, ops.get("/overview/hours").Body.String()), "win@spam.test 4", "doc@clinic.test 1")
 	for v, paths := range map[*visitor][]string{
 		it:  {"/overview/hours?tenant=clinic", "/mail?tenant=clinic", "/mail?tenant=tenant:"},

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
+	"sluice/internal/mail/retries"
 	"sluice/internal/stats"
 	"sluice/tracking"
 )
@@ -47,7 +48,7 @@ type hoursPage struct {
 type arrival struct {
 	time                time.Time
 	ending              tracking.Ending
-	hold                string
+	steps               []retries.Step
 	senders, recipients []string // the author first
 }
 
@@ -89,6 +90,7 @@ func listHours(now time.Time) []time.Time {
 // readArrivals returns the mail with a final ending, the oldest first. It notes in the page what is missing.
 func (c *Pages) readArrivals(ctx context.Context, page *hoursPage, query tracking.Query) (mail []arrival, _ error) {
 	query.Limit, query.Shown = web.MaxRows, []tracking.Ending{tracking.Delivered, tracking.Marked, tracking.Held, tracking.Refused}
+	query.Attempts = true
 	end, hashed, inClear := c.setup.Now().Add(hoursTime), 0, 0
 	for range hoursPages {
 		found, err := c.Mail.Search(ctx, query)
@@ -118,13 +120,33 @@ func (c *Pages) readArrivals(ctx context.Context, page *hoursPage, query trackin
 	}
 	page.Since, page.Late = page.Since.In(query.Since.Location()), page.Since.After(query.Since)
 	page.ByDomain = hashed > inClear // a single sender can make his addresses look like hashes
-	slices.Reverse(mail)
-	return mail, nil
+	return foldArrivals(mail), nil
+}
+
+// foldArrivals returns the attempts that have a row in Mail, in reverse order, each with the recipients of its row.
+func foldArrivals(mail []arrival) (rows []arrival) {
+	var steps [][]retries.Step
+	for _, a := range mail {
+		steps = append(steps, a.steps)
+	}
+	recipients := map[int][]string{} // by row, which is the latest of its attempts
+	for i, p := range slices.Backward(retries.Fold(steps, len(steps))) {
+		for n, to := range mail[i].recipients {
+			if !p.Followed[n] {
+				recipients[p.Row] = append(recipients[p.Row], to)
+			}
+		}
+		if p.Row == i {
+			mail[i].recipients = recipients[i]
+			rows = append(rows, mail[i])
+		}
+	}
+	return rows
 }
 
 func newArrival(o *tracking.Outcome) arrival {
 	would, _ := o.Would()
-	a := arrival{time: o.Time, ending: cmp.Or(would, o.Ending()), hold: o.Hold}
+	a := arrival{time: o.Time, ending: cmp.Or(would, o.Ending()), steps: o.Steps}
 	if a.ending != tracking.Delivered {
 		a.senders = []string{cmp.Or(o.Author, o.From), o.From}
 		for _, to := range o.To {
@@ -134,13 +156,12 @@ func newArrival(o *tracking.Outcome) arrival {
 	return a
 }
 
-// countHours sets Hours and Total. A held message counts at its first attempt.
+// countHours sets Hours and Total.
 func (p *hoursPage) countHours(mail []arrival, bounds []time.Time) {
 	layout := "Mon 15:04"
 	if bounds[0].Format("-0700") != bounds[shownHours].Format("-0700") {
 		layout += " MST"
 	}
-	held := map[string]bool{}
 	for i, end := range bounds[1:] {
 		begin := bounds[i]
 		hour := chartColumn{Label: begin.Format(layout)}
@@ -151,11 +172,8 @@ func (p *hoursPage) countHours(mail []arrival, bounds []time.Time) {
 		}
 		hour.Path = p.Path("/mail", "since", formatInstant(begin), "until", formatInstant(end), "shown", finalEndings)
 		for ; len(mail) > 0 && mail[0].time.Before(end); mail = mail[1:] {
-			if a := mail[0]; a.hold == "" || !held[a.hold] {
-				held[a.hold] = true
-				hour.add(a.ending)
-				p.Total.add(a.ending)
-			}
+			hour.add(mail[0].ending)
+			p.Total.add(mail[0].ending)
 		}
 		p.Hours, p.begin = append(p.Hours, hour), cmp.Or(p.begin, begin)
 	}
@@ -246,17 +264,14 @@ func (p *hoursPage) countParties(mail []arrival, field string) map[party]int64 {
 			}
 		}
 	}
-	counted := map[string]map[party]bool{} // by held message; "" is the present one if it is not held
 	for _, a := range mail {
 		_, searched := a.listAddresses(field)
-		if len(searched) > 0 && (a.hold == "" || counted[a.hold] == nil) {
-			counted[a.hold] = map[party]bool{}
-		}
+		counted := map[party]bool{}
 		for _, address := range searched {
 			// A search finds subdomains too.
 			for who, ok := p.readParty(address); ok; _, who.domain, ok = strings.Cut(who.domain, ".") {
-				if _, isShown := messages[who]; isShown && !counted[a.hold][who] {
-					counted[a.hold][who] = true
+				if _, isShown := messages[who]; isShown && !counted[who] {
+					counted[who] = true
 					messages[who]++
 				}
 			}

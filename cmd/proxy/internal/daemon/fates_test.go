@@ -137,8 +137,10 @@ func TestReleaseChangesOnlyItsRecipientsFate(t *testing.T) {
 	s := startFateSite(t, false)
 	id := s.send(annAtSchool, "hold@school.test", "full@school.test")
 	s.ops.see("GET /mail/"+id, "Decide about this message")
+	s.ops.see("GET /mail", "Quarantined for hold@school.test: ", "Rejected for full@school.test: ")
 	s.ops.see("POST /mail do=release&id=" + id)
 	smtptest.Await(t, smtptest.Patience, "the release", func() bool { return strings.Contains(s.ops.see("GET /mail/"+id), "released since") })
 	s.ops.see("GET /mail/"+id, "!Decide about this message", "has accepted it", "Its sender was told")
 	s.ops.see("GET /mail", ">Rejected</div>", "!>Quarantined</div>")
+	s.ops.see("GET /overview/hours", ">1 message in")
 }
