@@ -205,7 +205,7 @@ func DescribeFlow(all []Problem, hour Hour, hasDelivered bool, now time.Time) st
 	switch {
 	case isFlowing && hour.IsMostRefused() && hour.Delivered == 0:
 		return "No mail was delivered in the last hour."
-	case isFlowing && !hasDelivered:
+	case isFlowing && !hasDelivered && hour.Delivered == 0:
 		return "Ready. No mail has been delivered yet."
 	}
 	return head

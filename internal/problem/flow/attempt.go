@@ -9,6 +9,7 @@ import (
 	"sluice/filter/antivirus"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/bounce"
+	"sluice/internal/mail/dedup"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
@@ -59,7 +60,7 @@ func readAttempt(r *stream.Record, to *stream.RecordRecipient, p *policy.Snapsho
 	}
 	a.first, a.isSuspect = NameServer(rt), r.Tagged || r.Threshold > 0 || r.Forecast.Action != policy.Deliver
 	a.to, a.name = policy.Mailbox{Local: to.To.Local(), Domain: to.To.Domain()}, nameMailbox(to.To)
-	a.message, a.key = maphash.Comparable(seed, [3]string{a.name, r.From.Local(), r.From.Domain()}), crc32.ChecksumIEEE([]byte(a.name))
+	a.message, a.key = maphash.Comparable(seed, [3]string{a.name, dedup.Sender(r.From).Local(), r.From.Domain()}), crc32.ChecksumIEEE([]byte(a.name))
 	answered, _ := rt.Named(r.Host)
 	a.Server, a.mailbox = cmp.Or(answered.Address, a.first), uint16(a.key)
 	switch cmp.Or(to.Verdict, r.Verdict) {

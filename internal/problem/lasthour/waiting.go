@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/mail/dedup"
 	"sluice/stream"
 )
 
@@ -43,7 +44,7 @@ func hashEnvelope(r *stream.Record, to *stream.RecordRecipient) uint32 {
 	if !r.Given.IsNull() {
 		given = r.Given
 	}
-	return crc32.ChecksumIEEE([]byte(r.From.Local() + "@" + r.From.Domain() + " " + given.Local() + "@" + given.Domain()))
+	return crc32.ChecksumIEEE([]byte(dedup.Sender(r.From).Local() + "@" + r.From.Domain() + " " + given.Local() + "@" + given.Domain()))
 }
 
 // add reports whether there was room.

@@ -1,0 +1,21 @@
+package lasthour
+
+import (
+	"testing"
+
+	"sluice/internal/problem"
+	"sluice/stream"
+	"sluice/stream/wire"
+)
+
+func TestRetryWithNewTagEndsTheWait(t *testing.T) {
+	var c Counter
+	first, again := makeRecord(0, stream.DeferredByServer, ""), makeRecord(5, stream.Diverted, "")
+	first.From, again.From = wire.PathOf("prvs=0001aaaaaa=bo", "far.test"), wire.PathOf("prvs=0002bbbbbb=bo", "far.test")
+	c.Record(first)
+	c.Record(again)
+	h := c.Sum(noon, again.Time).Hour()
+	if head := problem.HeadlineOfSite(nil, h, false, again.Time); h.Waiting != 0 || head != "Mail is flowing." {
+		t.Errorf("%s %+v", head, h)
+	}
+}
