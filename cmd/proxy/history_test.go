@@ -119,7 +119,7 @@ func TestTraceOfLongBounce(t *testing.T) {
 	bounce := "An: ann@x.test\n\n您发给eva@y.test的邮件被拒收。\n" + strings.Repeat("Der Rest der Nachricht.\n", 4000)
 	for deadline := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
 		_, out, errs := command(t, bounce, "trace", "-", "--admin", pods[0].admin)
-		if strings.Contains(out, "Would have been refused") && strings.Contains(out, "Счёт.js") && strings.Contains(errs, "sent by ann@x.test, addressed to eva@y.test.") {
+		if strings.Contains(out, "Would have been rejected") && strings.Contains(out, "Счёт.js") && strings.Contains(errs, "sent by ann@x.test, addressed to eva@y.test.") {
 			break
 		}
 		if time.Now().After(deadline) {

@@ -16,6 +16,7 @@ import (
 	"sluice/internal/parse/indicator"
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/parse/textfile"
+	"sluice/internal/ui/language"
 )
 
 type traceCommand struct {
@@ -179,6 +180,9 @@ func (m *tracedMail) verdict() string {
 func (m *tracedMail) recipients() string {
 	var all []string
 	for _, t := range m.To {
+		if t.Verdict != "" && t.Verdict != m.Verdict {
+			t.Address += " (" + t.Verdict + ")"
+		}
 		all = append(all, t.Address)
 	}
 	return strings.Join(all, ", ")
@@ -187,7 +191,7 @@ func (m *tracedMail) recipients() string {
 // print prints everything about one message.
 func (m *tracedMail) print(w io.Writer) error {
 	out := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(out, "%s\t%s\n", m.ID, m.Reason)
+	fmt.Fprintf(out, "%s\t%s\n", m.ID, language.Staff.Text(m.Reason))
 	fmt.Fprintf(out, "time\t%s\n", m.Time.Local().Format(time.RFC1123))
 	fmt.Fprintf(out, "from\t%s, at %s\n", cmp.Or(m.From, "<>"), m.Peer)
 	if m.Author != "" && m.Author != m.From {

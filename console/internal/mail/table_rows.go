@@ -7,6 +7,7 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
+	"sluice/internal/ui/account"
 	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/quarantine"
@@ -189,7 +190,7 @@ func (r *tableRow) Class() tracking.Ending {
 func (r *tableRow) explain(l *language.Language) string {
 	why := strings.TrimSuffix(cmp.Or(r.Doubt, r.Reason)+".", " "+tracking.PhishingWarning)
 	if _, rule := r.outcome.Would(); r.Would != "" { // the verdict is the forecast already
-		why = tracking.Sentence(explainVerdict(r.outcome, rule))
+		why = tracking.Sentence(account.Of(r.outcome, rule).Why)
 	}
 	if r.released || r.held != nil && !r.IsHeld() {
 		why = "Released from quarantine."

@@ -10,6 +10,7 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/bounce"
+	"sluice/internal/ui/account"
 	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -34,7 +35,7 @@ func because(o *tracking.Outcome) string {
 	case "taken", "diverted":
 		return ""
 	}
-	return explainVerdict(o, o.Rule)
+	return account.Of(o, o.Rule).Why
 }
 
 // Headline says what happened to the message.

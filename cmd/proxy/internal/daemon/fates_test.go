@@ -144,3 +144,9 @@ func TestReleaseChangesOnlyItsRecipientsFate(t *testing.T) {
 	s.ops.see("GET /mail", ">Rejected</div>", "!>Quarantined</div>")
 	s.ops.see("GET /overview/hours", ">1 message in")
 }
+
+func TestExplainTellsOfShadowMode(t *testing.T) {
+	s := startFateSite(t, true)
+	s.wantExplained(s.send("strict@school.test"), `"Would have been rejected: `)
+	s.wantExplained(s.send("strict@school.test", "hold@school.test"), "For hold@school.test: delivered, rule user.points. Would have been quarantined: ")
+}

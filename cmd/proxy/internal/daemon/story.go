@@ -10,6 +10,7 @@ import (
 	"sluice/filter"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/outgoing/encryption"
+	"sluice/internal/ui/account"
 	"sluice/internal/ui/language"
 	"sluice/internal/ui/remedy"
 	"sluice/policy"
@@ -49,7 +50,7 @@ func adviseOn(r filter.Rule) (all []advice) {
 	default:
 		all = []advice{
 			{"To forgive it for one sender", fmt.Sprintf("allow: [{sender: ADDRESS, rules: [%s]}]", r.Name)},
-			{To: "Unless its From is proven, ADDRESS needs a network: bo@example.org 192.0.2.0/24. For the entry that fits a message, run sluice explain with its id."},
+			{To: "Unless its From is authenticated, ADDRESS needs a network: bo@example.org 192.0.2.0/24. For the entry that fits a message, run sluice explain with its id."},
 		}
 	}
 	switch { // points and actions are independent of each other
@@ -103,16 +104,18 @@ func tellMessage(a remedy.Adviser, o *tracking.Outcome) MessageStory {
 	}
 	note(strings.TrimSuffix("Verdict: "+o.Verdict+", rule "+o.Rule, ", rule "), "")
 	for _, part := range o.Split() {
+		text := language.Staff.Text(account.Forecast(part))
 		if part != o {
-			note(describePart(part), "")
+			text = strings.TrimSuffix(describePart(part)+". "+text, ". ")
 		}
+		note(text, "")
 	}
 	from := remedy.DescribeSender(o)
-	note(language.English.Text(from.Text, from.First), "")
+	note(language.Staff.Text(from.Text, from.First), "")
 	entries := a.Entries(o, true)
 	for _, one := range a.ListStopped(o) {
 		for _, said := range one.Explain(true) {
-			note(language.English.Text(said.Text, said.First, said.Second), "")
+			note(language.Staff.Text(said.Text, said.First, said.Second), "")
 		}
 		switch block, level := one.FindEntry(policy.RuleBlock); {
 		case one.Listing() == policy.Blocked:
