@@ -52,6 +52,8 @@ func (c *Counter) Record(r *stream.Record) {
 	if m.Messages++; r.Direction == policy.Outgoing || r.Direction == policy.OwnMail && r.Given.IsNull() {
 		return
 	}
+	// An attempt does not show whether the spool keeps the message, so the spool gives its own numbers.
+	isFromSpool := r.Direction == policy.OwnMail && r.ReleaseOf == ""
 	counts, isWaiting := problem.Counts{}, false
 	for i := range r.Recipients {
 		to := &r.Recipients[i]
@@ -64,6 +66,9 @@ func (c *Counter) Record(r *stream.Record) {
 			} else {
 				c.queue.note(envelope, r.Time.Add(-flow.FirstRetry))
 			}
+			if isFromSpool || verdict == stream.Spooled {
+				continue
+			}
 			if !isWaiting && !c.queue.add(wait{envelope, r.Time.UnixMilli(), r.Tenant}) {
 				counts.Waiting = 1
 			}
@@ -74,13 +79,22 @@ func (c *Counter) Record(r *stream.Record) {
 				counts.Delivered = 1
 			} else if verdict == stream.RefusedByServer && counts.Refused == 0 {
 				m.countRefusal(r, cmp.Or(to.Reply, r.Reply))
-				counts.Refused = 1
+				if !isFromSpool {
+					counts.Refused = 1
+				}
 			}
 		}
 	}
 	if counts != (problem.Counts{}) {
 		m.addCounts(r.Tenant, counts)
 	}
+}
+
+// CountRefused counts a message that has left the spool because its server has refused it.
+func (c *Counter) CountRefused(tenant string, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.findMinute(now.Unix()/60).addCounts(tenant, problem.Counts{Refused: 1})
 }
 
 func (m *minute) countRefusal(r *stream.Record, reply string) {

@@ -1,6 +1,7 @@
 package lasthour
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -13,6 +14,14 @@ type Sum struct {
 	Tenants  map[string]problem.Counts `json:",omitempty"`
 	Refusals map[string]Refusal        `json:",omitempty"` // by their codes
 	Since    time.Time                 `json:",omitzero"`  // see problem.Hour
+	// Spooled is not exchanged, as each pod sees the whole spool.
+	Spooled *Spooled `json:"-"`
+}
+
+// Spooled counts the mail in the spool. Tenants lacks the entries that have not been read yet.
+type Spooled struct {
+	All     int
+	Tenants map[string]int
 }
 
 // A Refusal counts the replies with the same codes.
@@ -49,6 +58,7 @@ func (s *Sum) Add(more Sum) {
 	for codes, r := range more.Refusals {
 		s.addRefusal(codes, r)
 	}
+	s.Spooled = cmp.Or(s.Spooled, more.Spooled)
 	if more.Since.After(s.Since) {
 		s.Since = more.Since
 	}
@@ -59,6 +69,13 @@ func (s Sum) Hour() problem.Hour {
 	h, most := problem.Hour{Since: s.Since, Tenants: s.Tenants}, 0
 	for _, counts := range s.Tenants {
 		h.Counts = h.Plus(counts)
+	}
+	if s.Spooled != nil {
+		s.Tenants = maps.Clone(s.Tenants)
+		for tenant, n := range s.Spooled.Tenants {
+			s.addCounts(tenant, problem.Counts{Waiting: n})
+		}
+		h.Waiting, h.Tenants = h.Waiting+s.Spooled.All, s.Tenants
 	}
 	for _, codes := range slices.Sorted(maps.Keys(s.Refusals)) {
 		if r := s.Refusals[codes]; r.Messages > most {

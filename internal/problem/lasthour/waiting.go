@@ -19,7 +19,7 @@ const (
 	mostSeen = 1 << 14
 )
 
-// A wait is a message that was deferred or spooled.
+// A wait is a message that was deferred.
 type wait struct {
 	Envelope uint32
 	At       int64 // milliseconds since 1970

@@ -19,3 +19,18 @@ func TestRetryWithNewTagEndsTheWait(t *testing.T) {
 		t.Errorf("%s %+v", head, h)
 	}
 }
+
+func TestSpoolCountsOnceForAllPods(t *testing.T) {
+	var c Counter
+	c.CountRefused("school", noon)
+	own := c.Sum(noon, noon)
+	own.Spooled = &Spooled{20, map[string]int{"school": 18}}
+	var site Sum
+	site.Add(own)
+	site.Add(own)
+	for range 2 { // reading changes nothing
+		if h := site.Hour(); h.Waiting != 20 || h.Tenants["school"] != (problem.Counts{Refused: 2, Waiting: 18}) {
+			t.Errorf("%+v", h)
+		}
+	}
+}

@@ -31,6 +31,9 @@ func (s *Spool) fail(ctx context.Context, e vault.Entry, p *plan, f failure) err
 		return err
 	}
 	failed[f.rule].Inc()
+	if f.rule == RuleRefused && s.Refused != nil {
+		s.Refused(e.Card.Tenant, time.Now())
+	}
 	s.Log.Warn("waiting mail has failed, and is held", "id", e.Card.Tracking, "tenant", e.Card.Tenant, "rule", f.rule, "code", f.reply.Code)
 	if !p.tells || !mayNotify(&e.Card) {
 		notices["withheld"].Inc()

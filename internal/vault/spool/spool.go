@@ -27,7 +27,7 @@ type Pods interface {
 	Get(kind byte, key [16]byte) (value []byte, ok bool)
 }
 
-// Config has what a Spool needs. All fields but Ledger, Listed, Withholds and Log are required.
+// Config has what a Spool needs. All fields but Ledger, Listed, Withholds, Refused and Log are required.
 type Config struct {
 	Vault *vault.Vault
 	Pods  Pods
@@ -45,7 +45,9 @@ type Config struct {
 	Listed func(tenant string, to wire.Path) bool
 	// Withholds reports whether mail that came at a time must wait for an operator, as it may have been delivered.
 	Withholds func(came time.Time) bool
-	Log       *slog.Logger
+	// Refused is told of each entry that this pod gives up because its server has refused it.
+	Refused func(tenant string, now time.Time)
+	Log     *slog.Logger
 }
 
 // A Spool is one pod's part in waiting mail. Wrap takes it, and Run delivers it.

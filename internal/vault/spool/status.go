@@ -123,3 +123,12 @@ func (s *Spool) CountWaiting(tenant string) int {
 	last := s.shelf.Load()
 	return max(0, min(last.byTenant[tenant], last.waiting-int(s.done.Load())))
 }
+
+// CountByTenant returns CountWaiting for all tenants whose mail waits.
+func (s *Spool) CountByTenant() map[string]int {
+	all := map[string]int{}
+	for tenant := range s.shelf.Load().byTenant {
+		all[tenant] = s.CountWaiting(tenant)
+	}
+	return all
+}

@@ -134,7 +134,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"link lists", links},
 		{"history", history},
 		{"vault", vault},
-		{"spool", shelving.openSpool(here, pod, stores, server, phase, log)},
+		{"spool", shelving.openSpool(here, pod, stores, server, phase, &recorder.traffic, log)},
 		{"counts", counts},
 		{"issuers", signOn},
 		{"quarantine", digests},

@@ -14,6 +14,7 @@ import (
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/problem"
 	"sluice/internal/problem/flow"
+	"sluice/internal/problem/lasthour"
 	"sluice/internal/vault/spool"
 	"sluice/policy"
 	"sluice/stream"
@@ -21,13 +22,14 @@ import (
 )
 
 // openSpool gives the vault its spool. Every vault has one, as mail may still wait for a route that has lost its own.
-func (s *shelving) openSpool(here *site.Site, pod *pod, stores *storage, server mailServer, phase *phase, log *slog.Logger) service {
+func (s *shelving) openSpool(here *site.Site, pod *pod, stores *storage, server mailServer, phase *phase, traffic *lasthour.Counter, log *slog.Logger) service {
 	if s == nil {
 		return service{}
 	}
 	s.spool = spool.New(spool.Config{
 		Vault: s.vault, Pods: pod, Log: log, Drain: s.courier.Drain, Send: s.courier.Send, Listed: here.IsListed, Ledger: s.courier.Ledger,
 		Withholds: stores.marks.HasComeBack,
+		Refused:   traffic.CountRefused,
 		Setup:     func() *stream.Setup { return here.State().Setup },
 		Ready:     func() bool { return phase.unready.Load() == nil && !phase.stopping.Load() },
 		Reach: func(ctx context.Context, rt *policy.Route, domain string) error {
@@ -37,6 +39,9 @@ func (s *shelving) openSpool(here *site.Site, pod *pod, stores *storage, server 
 	return service{
 		run:    s.spool.Run,
 		gauges: func(w io.Writer) { writeSpoolGauges(w, s.spool.Status()) },
+		report: func(_ context.Context, r *report) {
+			r.Mail.Spooled = &lasthour.Spooled{All: s.spool.Status().Waiting, Tenants: s.spool.CountByTenant()}
+		},
 	}
 }
 
