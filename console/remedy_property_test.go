@@ -161,7 +161,7 @@ func TestEveryRemedyLetsTheNextCopyInAndNoForgery(t *testing.T) {
 func TestPageSaysWhoSentItAndWhyAnEntryDidNotCount(t *testing.T) {
 	const entry = "The allow entry <bdi>club.test"
 	for _, c := range []struct{ allow, block, rule, peer, want string }{
-		{want: "Nothing proves the address in From: this message came from <bdi>mailer.test (198.51.100.24)"},
+		{want: "The address in From is not authenticated: this message came from <bdi>mailer.test (198.51.100.24)"},
 		{want: `SPF <b class="pass">pass</b> <bdi>(mailer.test)`},
 		{want: "Anybody who sends from 198.51.100.0/24 could use"},
 		{peer: "10.0.0.7", want: "others use the same service or relay"},

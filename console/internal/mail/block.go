@@ -101,9 +101,6 @@ type blockOffer struct {
 	Entry    string // "": nothing
 	IsForged bool   // and that is why
 	IsProven bool
-	// MayWiden means that it can be for everybody in Tenant, which is "" at a site without tenants.
-	MayWiden bool
-	Tenant   string
 }
 
 // OfferBlock returns the blockOffer for a row.
@@ -113,12 +110,7 @@ func (v *view) OfferBlock(p *panel) blockOffer {
 	if len(all) == 0 {
 		return blockOffer{IsForged: none == errForgedFrom}
 	}
-	wide, isNarrowed := c.widenBlocks(v.Call.Who, all, reachTenant)
-	var names []string
-	for _, b := range wide {
-		names = append(names, c.nameOwner(b.Owner))
-	}
-	return blockOffer{Entry: all[0].Entry, IsProven: remedy.IsProven(p.outcome, all[0].Entry), MayWiden: !isNarrowed, Tenant: web.NameFirst(names)}
+	return blockOffer{Entry: all[0].Entry, IsProven: remedy.IsProven(p.outcome, all[0].Entry)}
 }
 
 // MayBlockWidely reports whether the reader can block the sender of at least one row for everybody.

@@ -29,7 +29,7 @@ type reviewRequest struct {
 	Do  string   `json:"do"` // spam, ham, right, allow or block
 	// Domain makes list entries for the recipients' domains.
 	Domain bool `json:"domain"`
-	// Reach makes a block hold for more than the recipients: reachTenant or reachAll.
+	// Reach makes a block, or in a form an allow entry, hold for more than the recipients: reachTenant or reachAll.
 	Reach string `json:"reach"`
 	// MailingList makes them for the mailing lists of posts, instead of their authors.
 	MailingList bool `json:"mailing_list"`
@@ -128,7 +128,7 @@ func (c *Pages) reviewEach(q *web.Call, in reviewRequest, act func(*tableRow, *r
 // chooseReview returns what a request does to each message, if the visitor may do that.
 func (c *Pages) chooseReview(q *web.Call, in reviewRequest) (func(*tableRow, *reviewed) error, error) {
 	switch {
-	case in.Reach != "" && (in.Do != settings.Block || in.Domain || in.Reach != reachTenant && in.Reach != reachAll):
+	case in.Reach != "" && (in.Do != settings.Block && q.JSON || in.Domain || in.Reach != reachTenant && in.Reach != reachAll):
 		return nil, errReach
 	case (in.Do == settings.Allow || in.Do == settings.Block) && !in.Undo:
 		return func(row *tableRow, to *reviewed) error { return c.putOnList(q, in, row, to) }, nil
@@ -157,6 +157,9 @@ func (c *Pages) chooseReview(q *web.Call, in reviewRequest) (func(*tableRow, *re
 // their domains.
 func (c *Pages) putOnList(q *web.Call, in reviewRequest, row *tableRow, to *reviewed) error {
 	all, none := c.proposeEntries(q.Who, in.Do, row, in.MailingList)
+	if in.Do == settings.Allow && in.Reach != "" {
+		all = c.widenAllows(q.Who, all, in.Reach, row.outcome)
+	}
 	if in.Domain {
 		all = slices.DeleteFunc(all, func(r Remedy) bool { return web.IsMailbox(r.Owner) })
 	}
@@ -231,11 +234,6 @@ func (v *view) MeansList(list string, p *panel) bool {
 func (v *view) MayListWhole(list string, p *panel) bool {
 	all, _ := v.pages.proposeEntries(v.Call.Who, list, p.tableRow, true)
 	return len(all) > 0
-}
-
-// MayListWidely reports whether the reader can change the lists of the domain of a row's first recipient.
-func (v *view) MayListWidely(p *panel) bool {
-	return v.pages.rights.MaySet(v.Call.Who, policy.DomainOf(p.To[0].Address), settings.Block)
 }
 
 // MayReport reports whether the reader can report messages.

@@ -76,7 +76,7 @@ func readReview(q *web.Call) reviewRequest {
 	if list := q.Form("mailing_list"); list != "" {
 		in.Do, in.MailingList = list, true
 	}
-	if in.Do == settings.Block { // the other buttons of its form have no reach
+	if in.Do == settings.Block || in.Do == settings.Allow { // the other buttons of its form have no reach
 		in.Reach = q.Form("reach")
 	}
 	if in.Undo = q.Form("undo") != ""; in.Undo && in.Do == "" {

@@ -156,7 +156,7 @@ func (c Case) WouldAllow(owner, entry string) bool {
 	sought := policy.SeekOrigin(c.from, nil)
 	sought.Allow([]byte(entry))
 	if c.Listing() == policy.Blocked {
-		if _, level := c.FindEntry(policy.RuleBlock); owner != c.Mailbox && (level == "mailbox" || level == "group") {
+		if _, level := c.FindEntry(policy.RuleBlock); owner != c.Mailbox && isBelow(level, owner) {
 			return false
 		}
 		for _, r := range c.adviser.Records(owner, settings.Block) { // the file's lists come after these
@@ -166,6 +166,17 @@ func (c Case) WouldAllow(owner, entry string) bool {
 		}
 	}
 	return sought.Listing() == policy.Allowed
+}
+
+// isBelow reports whether a level's lists come before those of a domain, of a tenant or of everybody.
+func isBelow(level, owner string) bool {
+	switch level {
+	case "domain":
+		return strings.HasPrefix(owner, policy.TenantOwner)
+	case "tenant":
+		return owner == policy.Everybody
+	}
+	return level == "mailbox" || level == "group"
 }
 
 // Obstacles returns the rules that stop the message even if its sender is allowed.

@@ -1,0 +1,37 @@
+package mail
+
+import (
+	"slices"
+
+	"sluice/console/internal/web"
+	"sluice/internal/ui/remedy"
+	"sluice/settings"
+	"sluice/tracking"
+)
+
+// NameReach returns the label of reachTenant for a message, or "" if the reader's entries cannot reach that far.
+func (v *view) NameReach(p *panel) string {
+	c := v.pages
+	allows, _ := c.proposeEntries(v.Call.Who, settings.Allow, p.tableRow, false)
+	blocks, _ := c.proposeEntries(v.Call.Who, settings.Block, p.tableRow, false)
+	wide, isNarrowed := c.widenBlocks(v.Call.Who, slices.Concat(blocks, allows), reachTenant)
+	var names []string
+	for _, r := range wide {
+		names = append(names, c.nameOwner(r.Owner))
+	}
+	switch {
+	case isNarrowed:
+		return ""
+	case slices.Contains(names, ""):
+		return v.Language().Text("For everybody")
+	}
+	return v.Language().Text("For everybody at {1}", web.NameFirst(web.Union(names, nil)))
+}
+
+// widenAllows is widenBlocks for allow entries. It leaves out those that a narrower block would outrank for all recipients.
+func (c *Pages) widenAllows(p *web.Person, allows []Remedy, reach string, o *tracking.Outcome) []Remedy {
+	wide, _ := c.widenBlocks(p, allows, reach)
+	return slices.DeleteFunc(wide, func(r Remedy) bool {
+		return !slices.ContainsFunc(c.site.Adviser().Cases(o), func(one remedy.Case) bool { return one.WouldAllow(r.Owner, r.Entry) })
+	})
+}
