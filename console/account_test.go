@@ -109,7 +109,7 @@ func wantOneAccount(t *testing.T, where, rule string, byRule bool) {
 		page := text(p.get(p.path))
 		wantTexts(t, page, []string{why, "This may be phishing."})
 		for _, button := range prominent.FindAllStringSubmatch(page, -1) {
-			if !slices.Contains([]string{"Delete", "Block this sender", "Spam"}, strings.TrimSpace(button[1])) {
+			if !slices.Contains([]string{"Delete", "Block this sender", "Report as spam"}, strings.TrimSpace(button[1])) {
 				t.Errorf("%.20s: %q is prominent", p.path, button[1])
 			}
 		}

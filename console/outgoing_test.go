@@ -75,7 +75,7 @@ func TestStoryOfOutgoingMail(t *testing.T) {
 				t.Errorf("%s lacks %q:\n%s", path, want, page)
 			}
 		}
-		for _, senseless := range []string{"This is spam", "Allow ", "tell the sender", "in the inbox"} {
+		for _, senseless := range []string{"Report as spam", "Allow ", "tell the sender", "in the inbox"} {
 			if strings.Contains(page, senseless) && path != "/mail" { // its buttons are for the incoming mail
 				t.Errorf("%s has %q", path, senseless)
 			}

@@ -130,7 +130,7 @@ func TestFiltersByScoreAndForecast(t *testing.T) {
 	}
 	wantTexts(t, text(it.get("/mail?would=held&open=4F4HGT0NQ0043.1")), []string{
 		"Would have been greylisted, then quarantined: it resembles known spam",
-		"This may be phishing. It uses a company’s name, but does not come from there",
+		"Phishing? It uses a company’s name, but does not come from there",
 	})
 	for _, query := range []string{"min_score=NaN", "max_score=five", "would=lost", "near=greylist"} {
 		if r, field := it.send("GET", "/mail?"+query, ""), strings.Split(query, "=")[0]; r.Code != 400 || !strings.Contains(text(r), `"field":"`+field) {
@@ -215,7 +215,7 @@ func TestManyInTheQuarantine(t *testing.T) {
 	forged.Findings = []tracking.Finding{{Rule: "learned.score", Score: 7}, {Rule: "headers.from_brand", Score: 3.5}}
 	w.ring.Add(forged)
 	reported, it := w.takeReports(), w.as("user", "it@school.test")
-	wantTexts(t, text(it.get("/quarantine?min_score=12&q=score<14")), []string{">13.0<", "This may be phishing. It uses a company’s name", "Select all"}, "autumn", "LAST CHANCE")
+	wantTexts(t, text(it.get("/quarantine?min_score=12&q=score<14")), []string{">13.0<", "Phishing? It uses a company’s name", "Select all"}, "autumn", "LAST CHANCE")
 	spam := fmt.Sprintf(`{"do": "spam", "messages": [{"id": %q, "rcpt": %q}, {"id": %q, "rcpt": "dr@clinic.test"}]}`, forged.Hold, ann, w.heldID("results", "dr@clinic.test"))
 	if answer := text(w.as("user", "help@school.test").send("POST", "/quarantine", spam)); reported() != "" || strings.Count(answer, `"error"`) != 2 {
 		t.Errorf("the helpdesk: %s", answer)

@@ -229,6 +229,12 @@ func (v *view) Explain(r *tableRow) string {
 	return cmp.Or(l.Join(all...), r.explain(l))
 }
 
+// WhyCell is Explain for a cell, where the whole warning would leave no room for the reason.
+func (v *view) WhyCell(r *tableRow) string {
+	l := v.Language()
+	return strings.ReplaceAll(v.Explain(r), l.Text(tracking.PhishingWarning), l.Text("Phishing?"))
+}
+
 // Cell cuts a text to more than a cell shows: 80 characters.
 func (v *view) Cell(text string) string { return wire.OneLine(text, 80) }
 

@@ -198,7 +198,7 @@ func TestTickTagsAndRejectingIsAChoice(t *testing.T) {
 	ops.see("GET "+report, "for every mailbox", "is a known sender")
 	ops.see("POST "+report+"/reject", "rejected for everybody")
 	rejected := s.want("fuzzy.campaign", farNews, annAtSchool, 1)
-	ops.see("GET /mail/"+rejected.id, "This is spam") // it has a sketch
+	ops.see("GET /mail/"+rejected.id, "Report as spam") // it has a sketch
 
 	s.restart()
 	ops = signIn(t, s.Proxy, "operator", "")
@@ -206,7 +206,7 @@ func TestTickTagsAndRejectingIsAChoice(t *testing.T) {
 	ops.see("GET /mail?open="+rejected.id, "too old to teach", `value="ham" accesskey`)
 	ops.see("POST /mail as=spam&id="+tagged.id, "too old to teach", "✓ Reviewed", "!1 message reported")
 	signIn(t, s.Proxy, "helpdesk", "school").see("GET /mail/"+rejected.id, "Reported by an operator", "!"+report, `!name="as"`)
-	ops.see("GET /mail/"+rejected.id, report, "Later messages affected: 1", "!This is spam")
+	ops.see("GET /mail/"+rejected.id, report, "Later messages affected: 1", "!Report as spam")
 	ops.see("POST /mail/"+rejected.id+"/report as=ham", "is wanted")
 	ops.see("GET /api/v1/mail/"+s.want("", farNews, annAtSchool, 1).id, "!fuzzy.", "!reputation.bad")
 	if stored, _ := filepath.Glob(s.disk + "/origins*"); stored != nil {
@@ -221,7 +221,7 @@ func TestMailInTheVaultCanBeReported(t *testing.T) {
 	s.restart()
 	ann := signIn(t, s.Proxy, "user", annAtSchool)
 	for i, m := range stored {
-		ann.see("GET /mail/"+m.id, "This is spam")
+		ann.see("GET /mail/"+m.id, "Report as spam")
 		ann.see("POST /mail/"+m.id+"/report as=spam", "further mail from this address")
 		s.want("reports.copy", "b@far.test", annAtSchool, uint64(i))
 	}
