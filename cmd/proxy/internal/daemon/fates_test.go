@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	"sluice/internal/testkit/smtptest"
@@ -14,8 +15,9 @@ import (
 // A fateSite gives each message 20 points. The name of a mailbox says what then becomes of it.
 type fateSite struct {
 	*correctedSite
-	ops  consoleUser
-	sent int
+	ops        consoleUser
+	sent       int
+	stopServer func()
 }
 
 const fateSettings = `user_rules: [{name: points, when: 'true', score: 20}]
@@ -38,12 +40,13 @@ func startFateSite(t *testing.T, isShadow bool) *fateSite {
 	if err := server.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(server.Close)
+	stop := sync.OnceFunc(server.Close)
+	t.Cleanup(stop)
 	s.file = strings.Replace(s.file, s.remote.Addr(), server.Addr(), 1) + fateSettings
 	s.file += fmt.Sprintf("vault: {key: %s}\nshadow: %t\n", vaultKeyFile(t), isShadow)
 	s.remote = server
 	s.restart()
-	return &fateSite{correctedSite: s, ops: signIn(t, s.Proxy, "operator", "")}
+	return &fateSite{correctedSite: s, stopServer: stop, ops: signIn(t, s.Proxy, "operator", "")}
 }
 
 // send makes one attempt, and returns its id.

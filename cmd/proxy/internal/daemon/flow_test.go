@@ -59,7 +59,7 @@ func TestServerThatRefusesSessions(t *testing.T) {
 func TestCountsLinkToTheirMail(t *testing.T) {
 	h := startProvidedHost(t)
 	h.operate(`PUT /tenants/shop {"domains": ["shop.test"]}`, "200")
-	for i, verdict := range []stream.Verdict{stream.Delivered, stream.Delivered, stream.RefusedByServer, stream.Spooled, stream.Deferred, stream.Greylisted, stream.Rejected} {
+	for i, verdict := range []stream.Verdict{stream.Delivered, stream.Delivered, stream.RefusedByServer, stream.DeferredByServer, stream.Deferred, stream.Greylisted, stream.Rejected} {
 		h.recorder.record(&stream.Record{
 			ID: fmt.Sprint("A.", i), Time: time.Now(), Tenant: "shop", Verdict: verdict, Tagged: i == 0, From: wire.PathOf(fmt.Sprint("s", i), "far.test"),
 			Recipients: []stream.RecordRecipient{{To: wire.PathOf("ann", "shop.test"), Tenant: "shop"}, {To: wire.PathOf("gone", "shop.test"), Tenant: "shop", Code: 550, Verdict: stream.RefusedByServer}}[:2-min(i, 1)],
