@@ -59,6 +59,10 @@ func (d *Desk) makeBallot(r *Report) ballot {
 		v.mailbox = d.records.Names.Mailbox(r.User)
 	} else if r.submission().Gentle && !r.Ham {
 		v.Source = byGentle
+		v.draft.Thorough, v.draft.Short = true, r.Sketch != nil && reported.IsShort(r.Sketch)
+		if s := r.submission(); s.TagsCustomer && v.draft.Author != "" {
+			v.draft.TagsCustomer, v.draft.CustomerTenant = true, s.CustomerTenant
+		}
 	}
 	return v
 }

@@ -47,6 +47,9 @@ func (b *book) makePlan(by ballot) (p plan) {
 	return p
 }
 
+// mostLures is the number of lures to which a report can belong: 8, for which its record has room.
+const mostLures = 8
+
 // findCampaigns returns the campaigns that a ballot's message belongs to, or else the one that it would begin. There is
 // none if a message has nothing by which to recognise it.
 func (b *book) findCampaigns(by *ballot) (found []fingerprint.ID, known bool) {
@@ -54,6 +57,10 @@ func (b *book) findCampaigns(by *ballot) (found []fingerprint.ID, known bool) {
 		return nil, false
 	}
 	found = b.catalogue.Find(by.Sketch)
+	if len(found) == 0 && (by.Source == byGentle || by.Ham || by.act == cancel) { // the others do not reach a lure's copies
+		found = b.records.FindLures(by.Sketch)
+		found = found[:min(len(found), mostLures)]
+	}
 	if by.Campaign != 0 {
 		found = slices.Insert(slices.DeleteFunc(found, func(id fingerprint.ID) bool { return id == by.Campaign }), 0, by.Campaign)
 	}
@@ -192,6 +199,9 @@ func (b *book) planOpinion(p *plan, by *ballot, found []fingerprint.ID, known bo
 	}
 	r.Campaigns, r.Voter, r.Owner, r.Gentle = found, v.Voter, &v.Owner, v.Source == byGentle
 	r.Weighs = r.Sender != "" && !r.Claimed && !r.Gentle && p.campaign != 0
+	if same != nil && same.Thorough && !r.TagsCustomer { // reporting it again, or rejecting its copies, takes no tag away
+		r.Thorough, r.TagsCustomer, r.CustomerTenant = true, same.TagsCustomer && r.Author != "", same.CustomerTenant
+	}
 	contradicted := p.dropped
 	p.record = r
 	b.planRecord(p, r, same)

@@ -12,10 +12,11 @@ import (
 
 // describe returns what decides whether reports apply to the message.
 func (s *scanner) describe(from sender.Sender) reported.Message {
-	m := reported.Message{Matches: s.matches, Sender: from.Proven(), Author: reported.Hide(from.Writer())}
+	m := reported.Message{Matches: s.matches, Sender: from.Proven(), Author: reported.Hide(from.Writer()), Account: from.Account()}
 	if from.For != "" && len(s.matches) > 0 {
 		m.Sender = reported.ChooseSender(s.matches, from.Account(), &s.module.Desk.config.Seed)
 	}
+	s.module.Desk.records.AddLures(&m, s.sketch)
 	return m
 }
 

@@ -20,6 +20,7 @@ func (b *book) settle(id fingerprint.ID) {
 		now = judge(votes)
 		now.wrong = wrong
 	}
+	b.records.ReplaceSketch(id, before.sketch, now.sketch)
 	state := now.state
 	if b.catalogue.InFeed(id) { // a user's report must neither confine nor weaken the feed's effect
 		if now.audience = nil; state == fingerprint.Score {

@@ -11,6 +11,7 @@ import (
 	"sluice/internal/cluster/decay"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
+	"sluice/internal/tenant/tenure"
 )
 
 // Rules whose findings have the ID of a report as their detail.
@@ -45,6 +46,16 @@ type Message struct {
 	Matches []fingerprint.Match
 	Sender  string // as sender.Sender.Proven
 	Author  string // as sender.Sender.Writer, and then as Hide returns it
+	Account string // as sender.Sender.Account
+}
+
+// AddLures adds to m the lures of which its sketch is a copy.
+func (x *Index) AddLures(m *Message, s *fingerprint.Sketch) {
+	for _, id := range x.FindLures(s) {
+		if !slices.ContainsFunc(m.Matches, func(old fingerprint.Match) bool { return old.ID == id && old.Kind == fingerprint.Campaign }) {
+			m.Matches = append(slices.Clip(m.Matches), fingerprint.Match{ID: id, Kind: lureKind})
+		}
+	}
 }
 
 // ChooseSender returns Message.Sender for an account (sender.Sender.Account). A service's text is spared in all its
@@ -60,7 +71,7 @@ func ChooseSender(matches []fingerprint.Match, account string, seed *fingerprint
 
 // MayTag reports whether FindTag can find anything for any recipient. It is much faster.
 func (x *Index) MayTag(m Message) bool {
-	return len(m.Matches) > 0 || m.Author != "" && x.count(key{kind: ofAuthor, what: m.Author}) > 0
+	return len(m.Matches) > 0 || m.Author != "" && x.count(key{kind: ofAuthor, what: m.Author})+x.count(key{kind: ofCustomer, what: m.Author}) > 0
 }
 
 // FindTag returns the report for which a message is tagged for a recipient, and its rule, or nil.
@@ -70,12 +81,12 @@ func (x *Index) FindTag(m Message, recipient string) (_ *Record, rule string) {
 		return own[len(own)-1], RuleSender
 	}
 	for _, match := range m.Matches {
-		if match.Kind != fingerprint.Campaign {
+		if match.Kind != fingerprint.Campaign && match.Kind != lureKind {
 			continue
 		}
 		// The recipient's own word comes first, and else the latest of staff.
 		k, rule := key{kind: ofCopies, campaign: match.ID}, RuleCopy
-		decides := func(r *Record) bool { return r.Ham || !r.Rejects() && m.isCopy(match, r) }
+		decides := func(r *Record) bool { return r.Ham || (!r.Rejects() || match.Kind == lureKind) && m.isCopy(match, r) }
 		var latest *Record
 		if own := slices.DeleteFunc(x.listOwn(mailbox, k), func(r *Record) bool { return !decides(r) }); len(own) > 0 {
 			latest = own[len(own)-1]
@@ -86,7 +97,23 @@ func (x *Index) FindTag(m Message, recipient string) (_ *Record, rule string) {
 			return latest, rule
 		}
 	}
+	if r := x.findCustomerReport(m, mailbox); r != nil && len(x.listOwn(mailbox, key{kind: ofCustomer, what: m.Author})) == 0 {
+		return r, RuleStaff
+	}
 	return nil, ""
+}
+
+// findCustomerReport returns the report that tags all mail of m's author for a mailbox, or nil. The latest word of staff counts.
+func (x *Index) findCustomerReport(m Message, mailbox string) *Record {
+	for r := range x.walk(key{kind: ofCustomer, what: m.Author}, nil) {
+		if r.Ham && x.speaksFor(r, mailbox) {
+			break
+		}
+		if _, standing := tenure.Place(x.Names, mailbox, tenure.Filing{Tenant: r.CustomerTenant, Time: r.Time}); !r.Ham && standing != tenure.Stray {
+			return r
+		}
+	}
+	return nil
 }
 
 // findLatestOfStaff returns the latest report of staff or an operator about a campaign that counts for a mailbox and
@@ -118,7 +145,10 @@ func (x *Index) Warns(m Message, mailbox string) bool {
 // isCopy reports whether a match makes m a copy of a reported message. Phishing copies a bank's letter, which stays the
 // bank's own.
 func (m Message) isCopy(match fingerprint.Match, r *Record) bool {
-	return match.Kind == fingerprint.Campaign && (!match.WrittenBy(m.Sender) || Hide(r.Sender) == Hide(m.Sender))
+	if match.Kind != fingerprint.Campaign {
+		return match.Kind == lureKind && r.Thorough
+	}
+	return !match.WrittenBy(m.Sender) || Hide(r.Sender) == Hide(m.Sender) || r.Thorough && m.Account != "" && Hide(r.Sender) == Hide(m.Account)
 }
 
 // FindSharers returns the mailboxes that have reported mail like m when it came to an address that is not theirs alone,

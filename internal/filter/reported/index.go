@@ -26,6 +26,7 @@ type Index struct {
 	byID  map[string]*Record
 	lists map[key][]*Record // each with the oldest first
 	muted map[Voice]bool
+	lures map[uint64]map[fingerprint.ID][]uint32 // the texts of campaigns, by hashLure
 }
 
 // A Voice is a voter with one of the two opinions.
@@ -76,7 +77,26 @@ const (
 	ofSender           // what, and a tenant as who; without one, those of operators
 	ofShared           // To as who, and either campaign or an author as what
 	ofWarning          // a tenant as who, or none for all tenants; staff's and operators' reports of spam that has copies
+	ofCustomer         // an author as what, and who as for ofCopies; the reports that tag a customer, and those of ham
+	ofWave             // see waveKey
 )
+
+// waveKey is the same for the reports of one member of staff that tag one campaign, or one customer.
+func (r *Record) waveKey() (_ key, ok bool) {
+	k := key{kind: ofWave, who: r.Role.String() + "\x00" + Hide(r.Who) + "\x00" + r.Tenant, campaign: cmp.Or(r.Campaigns...)}
+	if r.TagsCustomer {
+		k.campaign, k.what = 0, Hide(r.Author)+"\x00"+r.CustomerTenant
+	}
+	return k, r.Role != User && r.Gentle && (r.TagsCustomer || k.campaign != 0)
+}
+
+// OfWave returns a report and the others of its wave, the oldest first.
+func (x *Index) OfWave(r *Record) []*Record {
+	if k, ok := r.waveKey(); ok {
+		return x.copyList(k)
+	}
+	return []*Record{r}
+}
 
 func (r *Record) quotaKey() key {
 	if r.Neutral {
@@ -126,6 +146,12 @@ func (r *Record) listKeys() []key {
 	}
 	if r.To != "" && r.TagsAuthor() {
 		keys = append(keys, key{kind: ofShared, who: Hide(r.To), what: Hide(r.Author)})
+	}
+	if r.TagsCustomer || r.Ham && r.Author != "" {
+		keys = append(keys, key{kind: ofCustomer, who: user, what: Hide(r.Author)})
+	}
+	if k, ok := r.waveKey(); ok {
+		keys = append(keys, k)
 	}
 	if r.Weighs {
 		keys = append(keys, senderKey(r.TenantOrDomain(), r.Sender))

@@ -59,6 +59,12 @@ type Record struct {
 	// Owner is that of its vote. It is nil in records of 0.5.0, which share one vote whoever sent their messages.
 	Owner *fingerprint.Owner
 
+	// These are set since 0.9.0, for staff's reports that tag. So earlier ones keep their reach.
+	Thorough       bool   // copies also include those of a lure, and Sender's own at a service that owns the text
+	Short          bool   // as IsShort
+	TagsCustomer   bool   // Author is a service's customer, and all its mail is tagged
+	CustomerTenant string // but only in this tenant, whoever has reported it
+
 	// Neutral means that staff have only reviewed Message. Such a Record affects no mail, and only FindReview finds it.
 	Neutral bool
 
@@ -98,7 +104,8 @@ func (r *Record) Reporter() string {
 }
 
 // A recordHead begins the binary form of a Record, big-endian. The campaigns follow, and then the texts, each after its
-// length as a uvarint. Since 0.6.0 Owner and To follow, in the same forms. A later version may append more.
+// length as a uvarint. Since 0.6.0 Owner and To follow, in the same forms, and since 0.9.0 a byte of
+// laterFlags and CustomerTenant, unless that byte is zero. A later version may append more.
 type recordHead struct {
 	Time      int64 // microseconds since 1970
 	Role      Role
@@ -112,18 +119,30 @@ func (r *Record) flags() []*bool {
 	return []*bool{&r.Ham, &r.Everywhere, &r.Copies, &r.Claimed, &r.Relayed, &r.Gentle, &r.Weighs, &r.Neutral}
 }
 
+func (r *Record) laterFlags() []*bool { return []*bool{&r.Thorough, &r.Short, &r.TagsCustomer} }
+
+func packFlags(flags []*bool) (bits uint8) {
+	for i, set := range flags {
+		if *set {
+			bits |= 1 << i
+		}
+	}
+	return bits
+}
+
+func unpackFlags(bits uint8, flags []*bool) {
+	for i, set := range flags {
+		*set = bits&(1<<i) != 0
+	}
+}
+
 func (r *Record) texts() []*string {
 	return []*string{&r.Who, &r.Tenant, &r.Domain, &r.Message, &r.Sender, &r.Author}
 }
 
 // Encode returns the binary form of r, without ID.
 func (r *Record) Encode() []byte {
-	head := recordHead{r.Time.UnixMicro(), r.Role, 0, uint8(len(r.Campaigns)), r.Text, r.Voter}
-	for i, set := range r.flags() {
-		if *set {
-			head.Flags |= 1 << i
-		}
-	}
+	head := recordHead{r.Time.UnixMicro(), r.Role, packFlags(r.flags()), uint8(len(r.Campaigns)), r.Text, r.Voter}
 	b, _ := binary.Append(nil, binary.BigEndian, head) // the sizes are fixed
 	b, _ = binary.Append(b, binary.BigEndian, r.Campaigns)
 	for _, text := range r.texts() {
@@ -131,6 +150,9 @@ func (r *Record) Encode() []byte {
 	}
 	if r.Owner != nil {
 		b = appendText(binary.BigEndian.AppendUint32(b, uint32(*r.Owner)), r.To)
+		if bits := packFlags(r.laterFlags()); bits != 0 {
+			b = appendText(append(b, bits), r.CustomerTenant)
+		}
 	}
 	return b
 }
@@ -149,9 +171,7 @@ func Parse(b []byte) (*Record, error) {
 		return nil, errRecord
 	}
 	r := &Record{Time: time.UnixMicro(head.Time), Role: head.Role, Text: head.Text, Voter: head.Voter}
-	for i, set := range r.flags() {
-		*set = head.Flags&(1<<i) != 0
-	}
+	unpackFlags(head.Flags, r.flags())
 	for range head.Campaigns {
 		r.Campaigns, b = append(r.Campaigns, fingerprint.ID(binary.BigEndian.Uint64(b))), b[8:]
 	}
@@ -162,7 +182,13 @@ func Parse(b []byte) (*Record, error) {
 	}
 	if len(b) > ownerSize {
 		r.Owner = new(fingerprint.Owner(binary.BigEndian.Uint32(b)))
-		if r.To, _, err = cutText(b[ownerSize:]); err != nil {
+		if r.To, b, err = cutText(b[ownerSize:]); err != nil {
+			return nil, err
+		}
+	}
+	if r.Owner != nil && len(b) > 0 {
+		unpackFlags(b[0], r.laterFlags())
+		if r.CustomerTenant, _, err = cutText(b[1:]); err != nil {
 			return nil, err
 		}
 	}

@@ -13,6 +13,8 @@ type Scope struct {
 	All     bool
 	Tenants []string // those of their staff and users
 	Mailbox string
+	// Grouped makes List return only the newest report of each wave.
+	Grouped bool
 }
 
 // IsIn reports whether a record is within a scope.
@@ -90,6 +92,9 @@ func (x *Index) List(s Scope, before *Record, most int) (page []*Record) {
 		for r := range x.walk(k, before) {
 			if len(page) == full {
 				break
+			}
+			if wave, ok := r.waveKey(); s.Grouped && ok && x.findOlder(wave, nil) != r {
+				continue
 			}
 			if isIn(r) {
 				page = append(page, r)

@@ -16,6 +16,9 @@ type Submission struct {
 	Everywhere bool
 	// Gentle means that copies of spam are tagged, but never rejected, and that an undo overrules nobody.
 	Gentle bool
+	// TagsCustomer and CustomerTenant are as in a Record. They count only for a gentle report of spam by staff.
+	TagsCustomer   bool
+	CustomerTenant string
 	// Neutral means that staff have reviewed the message, and report nothing. Only its id is needed.
 	Neutral bool
 	// To is the address to which a user's message came. It may be empty.

@@ -86,5 +86,7 @@ func (c *reportedCopies) match(sketch *fingerprint.Sketch, account string) (m re
 	if m.Matches = c.reporting.campaigns.Catalogue.Lookup(sketch, nil); len(m.Matches) > 0 {
 		m.Sender = reported.ChooseSender(m.Matches, account, &c.reporting.pod.reportKeys()[0].Seed)
 	}
+	m.Account = account
+	c.reporting.pod.reports.AddLures(&m, sketch)
 	return m
 }

@@ -1,0 +1,94 @@
+package reports
+
+import (
+	"reflect"
+	"testing"
+
+	"sluice/internal/filter/reported"
+	"sluice/policy"
+)
+
+// press reports a message as an operator does in the console. With a tenant, it tags the message's customer there.
+func (o *office) press(d delivery, ham bool, tenant string) *reported.Record {
+	o.t.Helper()
+	s := &reported.Submission{Staff: "ops", Gentle: true, TagsCustomer: tenant != "", CustomerTenant: tenant}
+	r := Report{Ham: ham, Sketch: d.sketch, Submission: s}
+	o.Trace(o.t.Context(), &r, d.stored, nil)
+	if _, _, _, err := o.Submit(o.t.Context(), r); err != nil {
+		o.t.Fatal(err)
+	}
+	return s.Record
+}
+
+// makeOld replaces a record by that which 0.8.0 would have stored.
+func (o *office) makeOld(r *reported.Record) {
+	b := r.Encode()
+	old, err := reported.Parse(b[:len(b)-2-len(r.CustomerTenant)])
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	old.ID = r.ID
+	o.records.Put(old)
+}
+
+func TestStaffTagACustomer(t *testing.T) {
+	const service = "dse@docusign.net"
+	o, thief := newOffice(t), through(service, "Payroll", "a@thief.test")
+	tenant, _ := o.records.Names.TenantOf("y.test")
+	r := o.press(o.send(thief), false, tenant)
+	if back := o.openRecord(o.listed[r.ID], o.sealRecord(r)); !reflect.DeepEqual(back, r) {
+		t.Errorf("stored as %+v, want %+v", back, r)
+	}
+	o.want("another text", thief, policy.Tag)
+	o.want("another customer", customer(service, 1), policy.Deliver)
+	o.want("without the service", mailing{from: "a@thief.test"}, policy.Deliver)
+	elsewhere := thief
+	elsewhere.rcpt = "eva@z.test"
+	o.want("another tenant", elsewhere, policy.Deliver)
+
+	for who, forgive := range map[string]func(delivery) *reported.Record{
+		"staff": func(d delivery) *reported.Record { return o.press(d, true, "") },
+		"Ann":   func(d delivery) *reported.Record { return o.move(d, true) },
+	} {
+		ham := forgive(o.send(thief))
+		o.want("wanted by "+who, thief, policy.Deliver)
+		o.Undo(t.Context(), ham.ID)
+		o.want("no longer wanted by "+who, thief, policy.Tag)
+	}
+	o.Undo(t.Context(), r.ID)
+	o.want("after the undo", thief, policy.Deliver)
+}
+
+func TestStaffTagCopiesWhoseTextAServiceOwns(t *testing.T) {
+	o, honest := newOffice(t), customer("dse@docusign.net", 1)
+	wave := honest
+	wave.body = o.newText()
+	o.send(wave)
+	o.send(wave)
+	r := o.press(o.send(wave), false, "")
+	o.want("a copy", wave, policy.Tag)
+	o.want("the customer's other mail", honest, policy.Deliver)
+	o.makeOld(r)
+	o.want("a copy, with a report of 0.8.0", wave, policy.Deliver)
+}
+
+func TestStaffTagAShortLure(t *testing.T) {
+	const words, link = "You have a new voice message waiting. Listen to it here:", "https://box-play.test/d/17"
+	note := func(name, words, link string) mailing {
+		return mailing{from: "a@" + name + ".test", body: "Hi " + name + ",\r\n" + words + " " + link + "\r\n" + name + "\r\n"}
+	}
+	o := newOffice(t)
+	first, second := o.press(o.send(note("dan", words, link)), false, ""), o.press(o.send(note("eva", words, link)), false, "")
+	if wave := o.records.OfWave(first); len(wave) != 2 {
+		t.Errorf("the wave has %d reports", len(wave))
+	}
+	o.Undo(t.Context(), first.ID)
+	o.want("a copy", note("finn", words, link+"4"), policy.Tag)
+	o.want("another link", note("gia", words, "https://phone.test/d/17"), policy.Deliver)
+	o.want("other words", note("hal", "Please never open this page, as it only steals your password:", link), policy.Deliver)
+	ham := o.move(o.send(note("ida", words, link)), true)
+	o.want("wanted by Ann", note("jon", words, link), policy.Deliver)
+	o.Undo(t.Context(), ham.ID)
+	o.makeOld(second)
+	o.want("with a report of 0.8.0", note("kim", words, link), policy.Deliver)
+}
