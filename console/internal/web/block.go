@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"sluice/internal/ui/remedy"
@@ -29,9 +30,11 @@ type AfterBlock struct {
 // A Gap is a remedy.Gap for one visitor.
 type Gap struct {
 	remedy.Gap
-	// Removable means that the page's button removes the allow entry. It leaves conditional ones, as they are about other mail.
+	// Removable means that the visitor may remove the allow entry, and that it is not conditional, and so about other mail.
 	Removable bool   `json:"removable,omitempty"`
 	Name      string `json:"-"` // of the owner; "": everybody
+
+	changes []settings.Change // that the page's button makes
 }
 
 // A MailBlock is a block that was taken from a message.
@@ -49,6 +52,15 @@ func (c *Gate) checkBlocks(q *Call, blocks []remedy.Block) *AfterBlock {
 	after := &AfterBlock{StillGets: []Gap{}, More: found.More, Incomplete: found.Incomplete, blocks: blocks}
 	for _, g := range found.Listed {
 		one := Gap{Gap: g, Removable: g.Source == remedy.InConsole && !g.Conditional && rights.MaySet(q.Who, g.Owner, settings.Allow)}
+		switch closing := found.Closings[g]; {
+		case !one.Removable:
+		case closing.Remove:
+			one.changes = ListChanges(g.Owner, Listing{}, Listing{Allow: []string{g.Allow}})
+		case rights.MaySet(q.Who, g.Owner, settings.Block):
+			for _, entry := range closing.Blocks {
+				one.changes = append(one.changes, settings.Change{Owner: g.Owner, Kind: settings.Block, Name: entry, Value: "yes"})
+			}
+		}
 		if g.Owner != policy.Everybody && g.Owner != remedy.Commands {
 			one.Name = c.setup.NameOwner(g.Owner)
 		}
@@ -172,7 +184,7 @@ func (c *Gate) findLatest(ctx context.Context, p *Person, entry string) []tracki
 // OverruleField is the field of a form with which the button of an AfterBlock sends Question.
 const OverruleField = "overrule"
 
-// Overrule removes the allow entries that beat the blocks which a form names, as far as the visitor may. They are sought
+// Overrule makes the blocks that a form names win over allow entries, as far as the visitor may. These are sought
 // again, since a page shows only the first.
 func (c *Gate) Overrule(q *Call) (*Note, error) {
 	var blocks []remedy.Block
@@ -192,15 +204,27 @@ func (c *Gate) Overrule(q *Call) (*Note, error) {
 		}
 	}
 	var changes []settings.Change
-	for _, g := range c.checkBlocks(q, blocks).StillGets {
-		if g.Removable {
-			changes = append(changes, settings.Change{Owner: g.Owner, Kind: settings.Allow, Name: g.Allow})
+	before, isPlanned, removed := c.checkBlocks(q, blocks), map[settings.Change]bool{}, 0
+	for _, g := range before.StillGets {
+		for _, change := range g.changes {
+			if !isPlanned[change] { // one block can beat several entries of a list
+				isPlanned[change], changes = true, append(changes, change)
+			}
+			if change.Kind == settings.Allow {
+				removed++
+			}
 		}
 	}
 	if err := c.Save(q, changes); err != nil {
 		return nil, err
 	}
-	n := Note{Head: "Saved", Text: SayRemoved(len(changes)), IsInChanges: len(changes) > 0}
+	n := Note{Head: "Saved", IsInChanges: len(changes) > 0}
+	if before.AddsBlocks() {
+		n.Text = "Wider allow entries stay, and their lists now have the block too."
+	}
+	if removed > 0 {
+		n.Text = strings.TrimSpace(n.Text + " " + SayRemoved(removed))
+	}
 	n.AddBlock(c.checkBlocks(q, blocks))
 	return c.Saved(q, n), nil
 }
@@ -239,9 +263,14 @@ func (a *AfterBlock) Shown() []Gap { return a.StillGets[:min(len(a.StillGets), m
 // CountUnshown returns the number of the other gaps.
 func (a *AfterBlock) CountUnshown() int { return len(a.StillGets) - len(a.Shown()) + a.More }
 
-// CountRemovable returns how many allow entries the button removes.
+// CountRemovable returns how many gaps the button removes.
 func (a *AfterBlock) CountRemovable() int {
-	return len(slices.DeleteFunc(slices.Clone(a.StillGets), func(g Gap) bool { return !g.Removable }))
+	return len(slices.DeleteFunc(slices.Clone(a.StillGets), func(g Gap) bool { return g.changes == nil }))
+}
+
+// AddsBlocks reports whether the button adds a block to a list, as its allow entry is for other senders too.
+func (a *AfterBlock) AddsBlocks() bool {
+	return slices.ContainsFunc(a.StillGets, func(g Gap) bool { return g.changes != nil && g.changes[0].Kind == settings.Block })
 }
 
 // NameUnproven returns the first entries of Unproven.

@@ -63,6 +63,14 @@ type Gaps struct {
 	More   int
 	// Incomplete means that there may be others: there was too much to compare, or people's changes are missing.
 	Incomplete bool
+	// Closings has those of the gaps by allow entries that are not conditional.
+	Closings map[Gap]Closing
+}
+
+// A Closing says how to close a Gap and affect no other sender. The zero Closing means that there is no way.
+type Closing struct {
+	Remove bool     // the allow entry, as it matches only blocked mail
+	Blocks []string // or else add these to the owner's list, where they win
 }
 
 const (
@@ -77,7 +85,7 @@ const (
 func (a Adviser) FindGaps(ctx context.Context, blocks []Block, sees func(owner string) bool, aliases func(owner string) []string) Gaps {
 	ctx, cancel := context.WithTimeout(ctx, gapsTime)
 	defer cancel()
-	s := &gapSearch{Adviser: a, ctx: ctx, found: map[Gap]bool{}}
+	s := &gapSearch{Adviser: a, ctx: ctx, found: map[Gap]bool{}, closings: map[Gap]Closing{}}
 	byOwner := map[string][]parsedBlock{}
 	for _, b := range blocks[:min(len(blocks), MostBlocks)] {
 		byOwner[b.Owner] = append(byOwner[b.Owner], parseBlock(b))
@@ -97,7 +105,7 @@ func (a Adviser) FindGaps(ctx context.Context, blocks []Block, sees func(owner s
 	})
 	slices.SortFunc(all, compareGaps)
 	n := min(len(all), MostGaps)
-	return Gaps{all[:n], len(all) - n, ctx.Err() != nil || len(blocks) > MostBlocks || s.conditional >= MostGaps || a.Policy.Incomplete()}
+	return Gaps{all[:n], len(all) - n, ctx.Err() != nil || len(blocks) > MostBlocks || s.conditional >= MostGaps || a.Policy.Incomplete(), s.closings}
 }
 
 // compareGaps puts those first that concern the most mail.
@@ -116,8 +124,9 @@ func compareGaps(a, b Gap) int {
 
 type gapSearch struct {
 	Adviser
-	ctx   context.Context
-	found map[Gap]bool
+	ctx      context.Context
+	found    map[Gap]bool
+	closings map[Gap]Closing
 	// conditional counts such gaps. A blocked network has one for nearly each allow entry, so only MostGaps are sought.
 	conditional int
 }
@@ -397,17 +406,29 @@ func (s *gapSearch) compareLevel(owner string, blocks []parsedBlock, isOwn bool)
 
 // comparePair adds a gap if its allow entry wins for some mail that a block matches.
 func (s *gapSearch) comparePair(gap Gap, allow entry, b *parsedBlock, wins func(policy.Origin) bool) {
-	if slices.ContainsFunc(b.seen, func(from policy.Origin) bool { return Compare(from, allow.text, "") == policy.Allowed && wins(from) }) {
-		s.found[gap] = true
-		return
+	passing := slices.DeleteFunc(slices.Clone(b.seen), func(from policy.Origin) bool { return Compare(from, allow.text, "") != policy.Allowed || !wins(from) })
+	if len(passing) == 0 {
+		gap.Conditional = allow.sender == "" && b.networks == nil || b.sender == "" && allow.networks == nil
+		if gap.Conditional && (s.found[gap] || s.conditional >= MostGaps) {
+			return
+		}
+		passing = slices.DeleteFunc(makeSamples(allow, b.entry), func(from policy.Origin) bool { return !wins(from) })
 	}
-	gap.Conditional = allow.sender == "" && b.networks == nil || b.sender == "" && allow.networks == nil
-	if s.found[gap] || gap.Conditional && s.conditional >= MostGaps || !slices.ContainsFunc(makeSamples(allow, b.entry), wins) {
+	if len(passing) == 0 {
 		return
 	}
 	if s.found[gap] = true; gap.Conditional {
 		s.conditional++
+		return
 	}
+	closing := s.closings[gap]
+	closing.Remove = closing.Remove || b.covers(allow)
+	if slices.ContainsFunc(passing, func(from policy.Origin) bool {
+		return Compare(from, allow.text, b.text) == policy.Blocked
+	}) {
+		closing.Blocks = append(closing.Blocks, b.text)
+	}
+	s.closings[gap] = closing
 }
 
 // ListOutranking returns an owner's allow entries that are the same sender with networks, and would keep a block from

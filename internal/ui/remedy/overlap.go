@@ -29,6 +29,17 @@ func parseEntry(text string) entry {
 	return e
 }
 
+// covers reports whether e matches all mail that another entry does.
+func (e entry) covers(other entry) bool {
+	isOutside := func(inner netip.Prefix) bool {
+		return !slices.ContainsFunc(e.networks, func(outer netip.Prefix) bool { return outer.Bits() <= inner.Bits() && outer.Overlaps(inner) })
+	}
+	if e.networks != nil && (other.networks == nil || slices.ContainsFunc(other.networks, isOutside)) {
+		return false
+	}
+	return e.sender == "" || Compare(policy.Origin{Sender: makeAddress(other.sender)}, "", e.sender) == policy.Blocked
+}
+
 func parseNetwork(text string) netip.Prefix {
 	if strings.Contains(text, "@") { // most entries, and netip's errors are slow
 		return netip.Prefix{}
