@@ -276,7 +276,7 @@ func TestBlockTakesBackAnAllowEntryWithANetwork(t *testing.T) {
 	o, ann := s.receive(kim, "ann@school.test"), s.w.as("user", "ann@school.test")
 	// Typed, the two entries mean "only from this network".
 	wantTexts(t, text(ann.press("/lists/ann@school.test", "add_block", kim.author)), []string{"can still arrive", bound + "</bdi> wins", "Remove 1 allow entry"})
-	wantTexts(t, text(ann.press("/mail/"+o.ID, "list", "block")), []string{"is now refused. That holds for ann@school.test. 1 allow entry is removed."})
+	wantTexts(t, text(ann.press("/mail/"+o.ID, "list", "block")), []string{"is now refused. That applies to ann@school.test. 1 allow entry is removed."})
 	if !s.rejects(o, "ann@school.test") {
 		t.Error("the entry with a network still wins")
 	}

@@ -98,9 +98,10 @@ func (v *view) SenderFormOf(s *story) *view {
 
 // A blockOffer is what the reader can do to block the sender of a message.
 type blockOffer struct {
-	Entry    string // "": nothing
-	IsForged bool   // and that is why
-	IsProven bool
+	Entry     string // "": nothing
+	IsForged  bool   // and that is why
+	IsProven  bool
+	IsService bool // Entry stands for all customers of a service
 }
 
 // OfferBlock returns the blockOffer for a row.
@@ -110,7 +111,7 @@ func (v *view) OfferBlock(p *panel) blockOffer {
 	if len(all) == 0 {
 		return blockOffer{IsForged: none == errForgedFrom}
 	}
-	return blockOffer{Entry: all[0].Entry, IsProven: remedy.IsProven(p.outcome, all[0].Entry)}
+	return blockOffer{Entry: all[0].Entry, IsProven: remedy.IsProven(p.outcome, all[0].Entry), IsService: c.reports.IsService(all[0].Entry)}
 }
 
 // MayBlockWidely reports whether the reader can block the sender of at least one row for everybody.

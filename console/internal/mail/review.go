@@ -34,6 +34,8 @@ type reviewRequest struct {
 	// MailingList makes them for the mailing lists of posts, instead of their authors.
 	MailingList bool `json:"mailing_list"`
 	reports.Reporting
+
+	spares bool // a block skips what explainSkip names
 }
 
 // A reviewed is the result for one message: Error, or else what was done.
@@ -50,6 +52,7 @@ type reviewed struct {
 
 	row      *tableRow // nil: it was not found
 	isTooOld bool      // to be reported, so it was only reviewed
+	isSpared bool      // Error says why its sender is not blocked
 }
 
 // reviewTime is how long a review of the most messages, web.MaxRows, may take to answer: 5 minutes.
@@ -153,21 +156,36 @@ func (c *Pages) chooseReview(q *web.Call, in reviewRequest) (func(*tableRow, *re
 	}, err
 }
 
-// putOnList allows or blocks the sender of a message for its recipients. If their lists would not count, it does so for
-// their domains.
-func (c *Pages) putOnList(q *web.Call, in reviewRequest, row *tableRow, to *reviewed) error {
-	all, none := c.proposeEntries(q.Who, in.Do, row, in.MailingList)
+// chooseEntries returns the entries that allow or block the sender of a message for its recipients. If their lists would
+// not count, they are for their domains.
+func (c *Pages) chooseEntries(p *web.Person, in reviewRequest, row *tableRow) ([]Remedy, error) {
+	all, none := c.proposeEntries(p, in.Do, row, in.MailingList)
 	if in.Do == settings.Allow && in.Reach != "" {
-		all = c.widenAllows(q.Who, all, in.Reach, row.outcome)
+		all = c.widenAllows(p, all, in.Reach, row.outcome)
 	}
 	if in.Domain {
 		all = slices.DeleteFunc(all, func(r Remedy) bool { return web.IsMailbox(r.Owner) })
 	}
 	if len(all) == 0 {
-		return none
+		return nil, none
 	}
 	narrowest := web.IsMailbox(all[0].Owner)
-	all = slices.DeleteFunc(all, func(r Remedy) bool { return web.IsMailbox(r.Owner) != narrowest })
+	return slices.DeleteFunc(all, func(r Remedy) bool { return web.IsMailbox(r.Owner) != narrowest }), nil
+}
+
+// putOnList saves the entries of chooseEntries.
+func (c *Pages) putOnList(q *web.Call, in reviewRequest, row *tableRow, to *reviewed) error {
+	all, err := c.chooseEntries(q.Who, in, row)
+	if err != nil {
+		to.isSpared = in.spares && err == errForgedFrom
+		return err
+	}
+	if in.spares {
+		if why := c.explainSkip(row, all[0].Entry, c.reports.FindCustomers(q, row.outcome)); why != "" {
+			to.isSpared = true
+			return web.Conflict("", why+web.Plain(all[0].Entry)+".")
+		}
+	}
 	if in.Do == settings.Block {
 		return c.saveBlocks(q, all, in.Reach, row, to)
 	}

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
+	"sluice/internal/filter/reported"
 	"sluice/settings"
 )
 
@@ -38,10 +40,13 @@ func (r *review) MayUndo() bool { return !r.ChangesLists() && !r.Undo && len(r.D
 // Note tells a person what the review has done.
 func (r *review) Note() *web.Note {
 	sound := slices.DeleteFunc(slices.Clone(r.Results), func(one reviewed) bool { return one.problem() != "" })
+	spared := len(slices.DeleteFunc(slices.Clone(r.Results), func(one reviewed) bool { return !one.isSpared }))
 	n := &web.Note{}
 	switch {
 	case len(r.Results) == 0:
 		n.Head, n.Text = "Nothing is selected", "Tick the messages first."
+	case spared == len(r.Results):
+		n.Head = "Nothing was changed."
 	case len(r.Done()) == 0:
 		n.Head = "That did not work"
 	case len(sound) == 0:
@@ -57,7 +62,7 @@ func (r *review) Note() *web.Note {
 		if len(sound) > 0 {
 			why = "As for the others: " + why
 		}
-		if n.Class, n.Text = "soon", strings.TrimSpace(n.Text+" "+why); len(r.Done()) < len(r.Results) {
+		if n.Class, n.Text = "soon", strings.TrimSpace(n.Text+" "+why); len(r.Done())+spared < len(r.Results) {
 			n.Class = "bad"
 		}
 	}
@@ -71,10 +76,7 @@ func (r *review) describe(sound []reviewed) (head, text string) {
 	case r.Do == verdictRight:
 		return "Reviewed", ""
 	case r.Do == "spam":
-		if slices.ContainsFunc(sound, func(one reviewed) bool { return one.Report.Record != nil && one.Report.Record.Gentle }) {
-			text = "Copies are marked as spam from now on. Nothing is refused."
-		}
-		return web.CountMessages(len(sound)) + " reported as spam", text
+		return web.CountMessages(len(sound)) + " reported as spam", describeTags(sound)
 	case r.Do == "ham":
 		if slices.ContainsFunc(sound, func(one reviewed) bool { return one.row.IsHeld() }) {
 			text = "It is delivered only if you press Deliver."
@@ -82,6 +84,20 @@ func (r *review) describe(sound []reviewed) (head, text string) {
 		return web.CountMessages(len(sound)) + " reported as not spam", text
 	}
 	return "Saved", ""
+}
+
+// describeTags says what further mail some reports of spam tag.
+func describeTags(sound []reviewed) string {
+	var gentle []*reported.Record
+	for _, one := range sound {
+		if r := one.Report.Record; r != nil && r.Gentle {
+			gentle = append(gentle, r)
+		}
+	}
+	if gentle == nil {
+		return ""
+	}
+	return reports.LimitPromise("Copies are marked as spam from now on. Nothing is refused.", gentle...)
 }
 
 // describeLists adds to a note what has happened to the lists.
@@ -100,9 +116,9 @@ func (r *review) describeLists(n *web.Note, sound []reviewed) {
 		n.Text = web.NoteOfLists("", web.Listing{Allow: web.Union(allowed, nil)}, web.Listing{}).Text
 	}
 	owners := web.NameFirst(r.owners)
-	head, holds := "Saved for "+owners, " That holds for "+owners+"."
+	head, holds := "Saved for "+owners, " That applies to "+owners+"."
 	if slices.Contains(r.owners, "") {
-		head, holds = "Saved for everybody", " That holds for everybody."
+		head, holds = "Saved for everybody", " That applies to everybody."
 	}
 	if r.AfterBlock == nil || r.AfterBlock.IsTight() {
 		n.Text += holds

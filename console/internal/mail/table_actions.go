@@ -77,7 +77,7 @@ func readReview(q *web.Call) reviewRequest {
 		in.Do, in.MailingList = list, true
 	}
 	if in.Do == settings.Block || in.Do == settings.Allow { // the other buttons of its form have no reach
-		in.Reach = q.Form("reach")
+		in.Reach, in.spares = q.Form("reach"), q.Form("spare") != ""
 	}
 	if in.Undo = q.Form("undo") != ""; in.Undo && in.Do == "" {
 		in.IDs, in.Do = []string{q.Form("undo")}, verdictRight

@@ -39,6 +39,7 @@ type Row struct {
 
 	Does      string `json:"-"` // Effect as a sentence
 	MayReject bool   `json:"-"`
+	Wave      int    `json:"-"` // for how many reports the row stands on a page; 0: only for itself
 }
 
 // effectOf returns the gravest thing that a report does, as a word and for people.
@@ -48,6 +49,8 @@ func effectOf(r *reported.Record) (word, sentence string) {
 		return "learn", "The filter learns that such mail is wanted."
 	case r.Rejects():
 		return "reject", "Its copies are refused for everybody."
+	case r.TagsCustomer:
+		return "tag_sender", sayCustomerTagged
 	case r.TagsAuthor():
 		return "tag_sender", "Its copies and further mail from this address are marked as spam for " + who + "."
 	case r.Bare || !r.Copies && !r.Gentle && len(r.Campaigns) > 0:
@@ -73,6 +76,7 @@ func (c *Pages) RowOf(p *web.Person, r *reported.Record) Row {
 	if row.Effect, row.Does = effectOf(r); len(r.Campaigns) > 0 {
 		row.Campaign = r.Campaigns[0].String()
 	}
+	row.Does = LimitPromise(row.Does, r)
 	if !r.Ham {
 		row.Hits = c.site.ReportDesk().CountHits(r)
 	}
@@ -147,6 +151,7 @@ func (c *Pages) reportsBefore(q *web.Call, before *reported.Record) *List {
 	if tenant, ok := c.rights.TenantInScope(q); ok {
 		scope = reported.Scope{Tenants: []string{tenant}}
 	}
+	scope.Grouped = !q.JSON && list.search == ""
 	read := func(after *titledReport, most int) []titledReport {
 		if after != nil {
 			before = after.Record
@@ -160,9 +165,33 @@ func (c *Pages) reportsBefore(q *web.Call, before *reported.Record) *List {
 		list.Next = fmt.Sprintf("%d-%s", last.Time.UnixMicro(), last.ID)
 	}
 	for _, r := range found {
-		list.Reports = append(list.Reports, c.rowWithSubject(q.Who, r))
+		row := c.rowWithSubject(q.Who, r)
+		if scope.Grouped {
+			c.addWave(&row, c.listWave(q.Who, r.Record))
+		}
+		list.Reports = append(list.Reports, row)
 	}
 	return list
+}
+
+// listWave returns the reports of r's wave that p sees, the oldest first.
+func (c *Pages) listWave(p *web.Person, r *reported.Record) []*reported.Record {
+	desk, scope := c.site.ReportDesk(), ScopeOf(p)
+	return slices.DeleteFunc(desk.OfWave(r), func(one *reported.Record) bool { return !desk.IsIn(scope, one) })
+}
+
+// addWave makes a row stand for all reports of its wave.
+func (c *Pages) addWave(row *Row, wave []*reported.Record) {
+	if len(wave) < 2 {
+		return
+	}
+	row.Wave, row.Hits = len(wave), 0
+	for _, r := range wave[max(0, len(wave)-ListLimit):] { // each can cost a request, and hits go to the newest that applies
+		row.Hits += c.site.ReportDesk().CountHits(r)
+	}
+	if slices.ContainsFunc(wave, func(r *reported.Record) bool { return r.Author != wave[0].Author || r.Sender != wave[0].Sender }) {
+		row.Sender = ""
+	}
 }
 
 // OlderReports is Older, also on the page that answers an undo.
@@ -247,11 +276,15 @@ func (c *Pages) undoReport(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !c.MayUndoReport(q.Who, r) {
+	all := []*reported.Record{r}
+	if q.Form("wave") != "" {
+		all = c.listWave(q.Who, r)
+	}
+	if slices.ContainsFunc(all, func(one *reported.Record) bool { return !c.MayUndoReport(q.Who, one) }) {
 		return nil, web.ErrForbidden
 	}
 	row := c.RowOf(q.Who, r)
-	if err := c.UndoReports(q, r); err != nil {
+	if err := c.UndoReports(q, all...); err != nil {
 		return nil, err
 	}
 	if q.JSON {

@@ -67,6 +67,9 @@ func (c *Pages) ReportMail(q *web.Call, in Reporting, as string, o *tracking.Out
 		if c.mayBeInVault(q.Who, o) {
 			r.Submission.Tenant, r.Submission.Arrived = o.Tenant, o.Time
 		}
+		if s := r.Submission; s.Staff != "" && s.Gentle && !r.Ham && !r.Undo && c.mayTagCustomer(q, o) {
+			s.CustomerTenant, s.TagsCustomer = c.setup.TenantOf(c.ChooseRecipient(o))
+		}
 		if r.Ham && !r.Undo {
 			ended = c.prepareHam(q.Who, &r, o)
 		}
@@ -108,6 +111,10 @@ func (c *Pages) prepareHam(p *web.Person, r *web.Report, o *tracking.Outcome) (e
 		for _, cause := range desk.ListCauses(f.Rule, f.Detail, o.Tenant) {
 			if f.Rule == reported.RuleSender {
 				ended = append(ended, desk.OfAuthor(cause.Who, cause.Author)...)
+				continue
+			}
+			if cause.TagsCustomer { // it may have no campaign, and names the customer of a forgotten message
+				s.Like = cause.ID
 				continue
 			}
 			s.Campaign = cmp.Or(s.Campaign, cause.Campaigns[0])

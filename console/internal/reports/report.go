@@ -205,7 +205,7 @@ const sayStillRefused = "Such mail is still refused, because of another report."
 
 // IsIdle reports whether a report does nothing about further mail.
 func (r *ReportResult) IsIdle() bool {
-	return (r.Result == "empty" || r.Result == "unheard") && (r.Record == nil || !r.Record.Copies && !r.Record.TagsAuthor())
+	return (r.Result == "empty" || r.Result == "unheard") && (r.Record == nil || !r.Record.Copies && !r.Record.TagsAuthor() && !r.Record.TagsCustomer)
 }
 
 // Describe tells a person what his report has done.
@@ -215,7 +215,7 @@ func (r *ReportResult) Describe(undone bool) *web.Note {
 		return &web.Note{Class: "soon", Head: "Noted", Text: sayStillRefused}
 	case r.Record != nil && !r.IsIdle():
 		_, does := effectOf(r.Record)
-		return &web.Note{Head: "Reported", Text: does}
+		return &web.Note{Head: "Reported", Text: LimitPromise(does, r.Record)}
 	}
 	switch r.Result {
 	case "empty":

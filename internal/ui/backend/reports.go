@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"sluice/filter/sites"
 	"sluice/internal/filter/origin"
 	"sluice/internal/filter/reported"
 )
@@ -29,6 +30,9 @@ type ReportDesk struct {
 	// IsKnown reports whether a sender is a known one for the tenant of a domain, or for all if that is "". The time
 	// since ago does not count for that.
 	IsKnown func(domain, sender string, ago time.Duration) bool
+	// FindOrigins is origin.Finder.FindMany, and Sites returns the list of sites in force. Both may be nil.
+	FindOrigins func(ctx context.Context, ids []string, requests int) map[string]origin.Origin
+	Sites       func() *sites.List
 	// IsCrowded reports whether reports are about to give way to newer ones. It may be nil.
 	IsCrowded func() bool
 	// CheckRead returns an error while reports may be missing.

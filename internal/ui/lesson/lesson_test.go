@@ -44,7 +44,7 @@ func TestSummaryInWords(t *testing.T) {
 	for want, s := range map[string]learning.Summary{
 		"81 % of 412 junk messages, and 2 of 3,100 good ones: [a b]": {Counts: true, Trial: &learning.Trial{Spam: 412, SpamStopped: 335, Good: 3100, GoodStopped: 2, Stopped: []string{"a", "b"}}},
 		"stopped 0 of 1 good message. []":                            {Counts: true, Trial: &learning.Trial{Good: 1}},
-		"does not count yet. It needs more.":                         {Lack: "It needs more."},
+		"is not active yet. It needs more.":                          {Lack: "It needs more."},
 		"outlive a restart":                                          {Kept: true},
 		"There is no store.":                                         {Unkept: "There is no store."},
 		"Redis is down.":                                             {Warnings: []string{"Redis is down."}},

@@ -102,7 +102,7 @@ func (r *Result) DescribeOutcome() (all []Paragraph) {
 		add(nil, fmt.Sprintf("Took back %s and %s.", count(s.Changed, "example"), count(s.Senders, "known sender")))
 	}
 	if !s.Counts {
-		add(nil, strings.TrimSpace("The learned score does not count yet. "+s.Lack))
+		add(nil, strings.TrimSpace("Learning is not active yet. "+s.Lack))
 	} else if t := s.Trial; t != nil {
 		add(listSome(t.Stopped, t.GoodStopped), describeTrial(t))
 		if t.Everyday > 0 {
@@ -110,7 +110,7 @@ func (r *Result) DescribeOutcome() (all []Paragraph) {
 		}
 	}
 	if s.TagsAlone {
-		add(nil, "It has proven enough to tag a stranger’s mail without another rule.")
+		add(nil, "The learned score alone can now tag mail from unknown senders.")
 	}
 	for _, w := range slices.Concat(s.Limits, s.Warnings) {
 		add(nil, w)
@@ -175,7 +175,7 @@ func describeTrial(t *learning.Trial) string {
 		parts = append(parts, number(t.GoodStopped)+" of "+count(t.Good, noun))
 	}
 	if len(parts) == 0 {
-		return "The learned score counts."
+		return "Learning is active."
 	}
 	text := "Tried on senders that it had not learned from, Sluice would have stopped " + strings.Join(parts, ", and ")
 	if len(t.Stopped) > 0 {

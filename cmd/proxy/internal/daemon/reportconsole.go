@@ -98,6 +98,8 @@ func (rp *reporting) consoleDesk(origins *origin.Memory) *backend.ReportDesk {
 			_, isRedisFull := rp.pod.ReportRoom()
 			return isRedisFull || rp.pod.Fill()["report"] >= nearlyFull
 		},
+		Sites:       func() *sites.List { return rp.site.Config().KnownSites },
+		FindOrigins: origin.NewFinder(origins).FindMany,
 		// The Peer has no reports, so this is the sender's standing before them.
 		IsKnown: func(domain, sender string, ago time.Duration) bool {
 			known := rp.site.Config().NewKnownSenders(rp.pod.Peer)

@@ -1,0 +1,75 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"sluice/fingerprint"
+	"sluice/internal/filter/origin"
+	"sluice/internal/filter/reported"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+func TestBlockOfAWaveSparesTheInnocent(t *testing.T) {
+	s := newBlockingSite(t)
+	from := func(address string, proof policy.Proof) incoming {
+		return incoming{path: "x@lure.test", author: address, peer: kim.peer, proof: proof}
+	}
+	const tom = "tom@school.test"
+	guilty, forged, shared := s.receive(kim, tom), s.receive(from("bills@partner.test", 0), tom), s.receive(from("dse@docusign.net", policy.Proven), tom)
+	page := text(s.w.as("user", "it@school.test").press("/mail", "id", guilty.ID, "id", forged.ID, "id", shared.ID, "reach", "tenant", "spare", "true"))
+	wantTexts(t, page, []string{"may be forged: bills@partner.test.", "many senders share: dse@docusign.net."}, "note bad")
+	if !s.rejects(guilty, tom) || s.rejects(forged, tom) || s.rejects(shared, tom) {
+		t.Error(s.w.book.all())
+	}
+}
+
+func TestOverrulingKeepsWiderAllowEntries(t *testing.T) {
+	const ann = "ann@school.test"
+	for entry, left := range map[string]int{"supplier.test": 1, "198.51.100.0/24": 1, "supplier.test 198.51.100.0/24": 1, kim.author + " 198.51.100.0/24": 0} {
+		s := newBlockingSite(t)
+		s.set(ann, settings.Allow, entry, "yes")
+		o, admin := s.receive(kim, "tom@school.test"), s.w.as("user", "it@school.test")
+		admin.overrule("/mail", text(admin.press("/mail", "id", o.ID, "reach", "tenant")))
+		if !s.rejects(o, ann) || len(s.w.book.Of(ann, settings.Allow)) != left {
+			t.Errorf("%s: %v", entry, s.w.book.all())
+		}
+	}
+}
+
+func TestCustomerIsNamedBeforeItsMailIsTagged(t *testing.T) {
+	w := newWorld(t)
+	w.addReports()
+	w.site.reports.IsKnown = func(_, name string, _ time.Duration) bool { return name == "partner.test" }
+	for name, want := range map[string]string{"thief.test": `name="customer" value="thief.test"`, "partner.test": "tags only copies", "forwarder.test": ""} {
+		w.ring.Add(outcome(time.Minute, name, "delivered", "a@forwarder.test", "ann@school.test"))
+		w.site.reports.FindOrigins = func(context.Context, []string, int) map[string]origin.Origin {
+			return map[string]origin.Origin{name: {Name: "(" + name + ") @sign.test", Author: "(" + name + ") a@sign.test"}}
+		}
+		page := text(w.as("user", "it@school.test").get("/mail/" + name))
+		if !strings.Contains(page, want) || strings.Contains(page, "for a customer") != (want != "") {
+			t.Errorf("%s: %s", name, page)
+		}
+	}
+}
+
+func TestWaveIsOneEntryAmongReports(t *testing.T) {
+	w := newWorld(t)
+	w.addReports()
+	desk := w.site.reports
+	for i := range 70 {
+		desk.Put(&reported.Record{ID: fmt.Sprint("w", i), Time: w.now(), Role: reported.Staff, Who: "token", Tenant: []string{"school", "clinic"}[i/60], Gentle: true, Campaigns: []fingerprint.ID{99}})
+	}
+	undone := 0
+	desk.Undo = func(_ context.Context, ids ...string) error { undone = len(ids); return nil }
+	admin := w.as("user", "it@school.test")
+	wantTexts(t, text(admin.get("/reports")), []string{"60 messages reported as spam", "/reports/anns"}, "/reports/w8")
+	wantTexts(t, admin.send("GET", "/reports", "").Body.String(), []string{`"w8"`, `"w9"`})
+	if admin.press("/reports/w9", "wave", "true"); undone != 60 {
+		t.Errorf("%d reports were undone", undone)
+	}
+}
