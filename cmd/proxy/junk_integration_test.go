@@ -41,6 +41,7 @@ stores: [{name: disk, url: "file://%s"}]
 reports: {keep: 7d}
 tracking: {subjects: true}
 console: {address: %q, url: "http://%[5]s", secret: %q}
+auth: {exempt: []}
 `
 )
 
@@ -68,9 +69,13 @@ func startWaveSite(t *testing.T) *waveSite {
 	}})
 	dir := t.TempDir()
 	cert, key := makeCertificate(t, dir, "host", "mx.y.test", time.Now().AddDate(0, 2, 0))
+	var spf []string // Block skips senders that are not authenticated
+	for n := range 6 {
+		spf = append(spf, fmt.Sprintf(`lure%d.test. IN TXT "v=spf1 ip4:127.0.0.1 -all"`, n))
+	}
 	file := filepath.Join(dir, "sluice.yaml")
 	writeFile(t, file, fmt.Sprintf(waveConfig, cert, key, s.postfix.Addr, t.TempDir(), s.console, strings.Repeat("3f1c9a7e", 8)))
-	s.host = startHost(t, config.Source{File: file})
+	s.host = startHost(t, config.Source{File: file}, "--set", "dns.servers="+smtptest.StartDNS(t, spf...).Addr)
 	return s
 }
 
@@ -148,7 +153,7 @@ func (s *waveSite) clickThrough(id string) (command string) {
 	click("message", `tr[data-id="`+id+`"] td a`, whoElse)
 	click("copies", whoElse, "#junk-command")
 	click("reported", `//ol//button[. = "Report as spam"]`, ".judged")
-	click("blocked", `//ol//button[. = "Block 6 senders"]`, `//*[@role="status"][contains(translate(., "B", "b"), "block")]`)
+	click("blocked", `//ol//button[. = "Block 6 senders"]`, `//ol//button[. = "✓ Blocked"]`)
 	command, err := chromedp.Run(ctx, chromedp.Evaluate[string](`document.getElementById("junk-command").innerText`))
 	if err != nil {
 		t.Fatal(err)

@@ -207,17 +207,6 @@ func (t *table) keepTicks(form url.Values) {
 	}
 }
 
-// CountTickedSenders returns the number of senders of the ticked rows.
-func (t *table) CountTickedSenders() int {
-	senders := map[string]bool{}
-	for _, r := range t.Rows {
-		if r.IsTicked() {
-			senders[r.Sender()] = true
-		}
-	}
-	return len(senders)
-}
-
 // ListReported returns the keys of the rows whose report of spam the reader can undo.
 func (t *table) ListReported() (keys []string) {
 	for _, r := range t.Rows {

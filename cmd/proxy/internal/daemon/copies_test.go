@@ -104,7 +104,7 @@ func TestWhoElseGotThis(t *testing.T) {
 		help.wantCopies(first, "", "ann bob cem")
 		help.wantCopies(short, "", "short")
 		help.see("GET /mail/"+first, "/mail?copies_of="+first)
-		help.see("GET /mail?copies_of="+first, "Found 3 copies.", "That mail has reached 3 recipients.", "Block 3 senders", "sluice dovecot junk "+first,
+		help.see("GET /mail?copies_of="+first, "Found 3 copies.", "That mail has reached 3 recipients.", "Block 2 senders", "sluice dovecot junk "+first,
 			"ann@school.test, bob@school.test, cem@school.test", "!firm", "!honest", "!not stored here")
 		help.see("GET /mail?copies_of="+first+"&format=csv", ",id,same,ticked,doubt", first+",text,true,")
 		help.see("GET /mail?copies_of="+short, "too little text", "/mail?from=a%40far.test")
