@@ -118,7 +118,7 @@ func (c *traceCommand) Run(a *app) error {
 		}
 	}
 	if found.Unfinished {
-		fmt.Fprintf(a.stderr, "The search got back to %s. To go on, add --next %s\n", found.Since.Local().Format(withZone), found.Next)
+		fmt.Fprintf(a.stderr, "The search goes back to %s. To go on, add --next %s\n", found.Since.Local().Format(withZone), found.Next)
 	} else if found.Copies != nil && found.Next != "" {
 		fmt.Fprintf(a.stderr, "There is more. To go on, add --next %s\n", found.Next)
 	}

@@ -64,7 +64,7 @@ func (s senders) senderName(text string) (string, error) {
 		if own := sender.NameOf(name, s.site.Config().KnownSites); strings.Contains(own, "@") {
 			return own, nil
 		}
-		return "", fmt.Errorf("%w; write %s, as single addresses are remembered only at providers that give one to anybody", errNoSender, name[at+1:])
+		return "", fmt.Errorf("%w; write %s, as single addresses are remembered only at freemail providers", errNoSender, name[at+1:])
 	}
 	if !config.IsDomain(name) || !strings.Contains(name, ".") {
 		return "", errNoSender

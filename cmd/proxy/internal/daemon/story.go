@@ -49,7 +49,7 @@ func adviseOn(r filter.Rule) (all []advice) {
 		return []advice{{off.To, "outgoing: {" + off.Write + "}"}}
 	default:
 		all = []advice{
-			{"To forgive it for one sender", fmt.Sprintf("allow: [{sender: ADDRESS, rules: [%s]}]", r.Name)},
+			{"To exempt one sender", fmt.Sprintf("allow: [{sender: ADDRESS, rules: [%s]}]", r.Name)},
 			{To: "Unless its From is authenticated, ADDRESS needs a network: bo@example.org 192.0.2.0/24. For the entry that fits a message, run sluice explain with its id."},
 		}
 	}
@@ -57,7 +57,7 @@ func adviseOn(r filter.Rule) (all []advice) {
 	case r.Force == policy.Deliver && r.Class == policy.Plain && r.Score != 0:
 		all = append(all, set("To give other points", "score: "+strconv.FormatFloat(r.Score/2, 'f', -1, 64)))
 	case r.Force.Over(policy.Tag) && r.Score == 0:
-		all = append(all, set("To deliver such mail with a mark", "action: tag"))
+		all = append(all, set("To deliver such mail with a tag", "action: tag"))
 	}
 	return append(all, set("To turn it off for everybody", "off: true"))
 }
