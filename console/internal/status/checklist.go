@@ -254,7 +254,7 @@ func listUnrouted(status web.Status, now backend.Installation) (all []backend.Ch
 func describeProtection(now backend.Installation, isDurable bool) backend.Check {
 	var check backend.Check
 	if !isDurable && now.ConfigFile != "" && len(now.ShadowInFile) > 0 {
-		check.Copy = "sed -i -E '/^( {0,2}|outgoing: [{])shadow:/s/true/false/' " + quotePath(now.ConfigFile) + "\nsluice reload --config " + quotePath(now.ConfigFile)
+		check.Copy = `sed -i -E 's/^( {0,2}|outgoing: [{])shadow: true/\1shadow: false/' ` + quotePath(now.ConfigFile) + "\nsluice reload --config " + quotePath(now.ConfigFile)
 	}
 	switch {
 	case len(now.ShadowInFile) == 0:

@@ -145,7 +145,7 @@ func (p *Plan) formatLater() (text string) {
 	if !p.stores() { // a restart would undo the button
 		protect = "switch protection on in the file, as nothing is stored"
 	}
-	text += "\nWhen the verdicts look right, " + protect + ":\n" + formatCommands("sed -i -E '/^( {0,2}|outgoing: [{])shadow:/s/true/false/' "+ConfigFile, "sluice reload")
+	text += "\nWhen the verdicts look right, " + protect + ":\n" + formatCommands(`sed -i -E 's/^( {0,2}|outgoing: [{])shadow: true/\1shadow: false/' `+ConfigFile, "sluice reload")
 	back := []string{"systemctl disable --now " + strings.Join(p.listUnits(), " ")}
 	if p.isBehind && p.findRelayObstacle() != "relayhost" { // the guide shows how to set it despite the others
 		back = append(back, formatUnsetRelayhost(p.relayhost()))
