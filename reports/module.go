@@ -60,7 +60,7 @@ func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel)
 	}
 	if sender.IsPlaced(ch) {
 		sender.Placed.Subscribe(ch, func(p sender.Placing) {
-			s.placed, s.identified = p.Sender, true
+			s.placed, s.identified, s.isKnown = p.Sender, true, p.Standing == sender.Familiar
 			s.noteDemotion(p)
 			s.conclude()
 		})
@@ -92,6 +92,7 @@ type scanner struct {
 	channel    *filter.Channel
 	identified bool // placed, or else identities, is complete
 	placed     sender.Sender
+	isKnown    bool // placed is a known sender
 	sketch     *fingerprint.Sketch
 	matches    []fingerprint.Match
 

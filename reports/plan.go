@@ -114,7 +114,8 @@ func (by *ballot) ends(old *reported.Record, isOwn bool) bool {
 	case cancel:
 		return old.Ham == by.Ham && (isOwn || by.Source == byOperator)
 	}
-	return old.Ham != by.Ham && isOwn
+	// A customer's other mail may share the campaign only by the service's template.
+	return old.Ham != by.Ham && isOwn && (!old.TagsCustomer || isSameMessage(old, by.draft))
 }
 
 func isSameMessage(a, b *reported.Record) bool {

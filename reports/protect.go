@@ -16,7 +16,8 @@ func (s *scanner) describe(from sender.Sender) reported.Message {
 	if from.For != "" && len(s.matches) > 0 {
 		m.Sender = reported.ChooseSender(s.matches, from.Account(), &s.module.Desk.config.Seed)
 	}
-	s.module.Desk.records.AddLures(&m, s.sketch)
+	m.MayBeImitated = s.isKnown
+	s.module.Desk.records.AddLures(&m, s.sketch, s.module.Desk.catalogue)
 	return m
 }
 

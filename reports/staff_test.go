@@ -46,15 +46,10 @@ func TestStaffTagACustomer(t *testing.T) {
 	elsewhere.rcpt = "eva@z.test"
 	o.want("another tenant", elsewhere, policy.Deliver)
 
-	for who, forgive := range map[string]func(delivery) *reported.Record{
-		"staff": func(d delivery) *reported.Record { return o.press(d, true, "") },
-		"Ann":   func(d delivery) *reported.Record { return o.move(d, true) },
-	} {
-		ham := forgive(o.send(thief))
-		o.want("wanted by "+who, thief, policy.Deliver)
-		o.Undo(t.Context(), ham.ID)
-		o.want("no longer wanted by "+who, thief, policy.Tag)
-	}
+	ham := o.move(o.send(thief), true)
+	o.want("wanted by Ann", thief, policy.Deliver)
+	o.Undo(t.Context(), ham.ID)
+	o.want("no longer wanted by Ann", thief, policy.Tag)
 	o.Undo(t.Context(), r.ID)
 	o.want("after the undo", thief, policy.Deliver)
 }
@@ -91,4 +86,40 @@ func TestStaffTagAShortLure(t *testing.T) {
 	o.Undo(t.Context(), ham.ID)
 	o.makeOld(second)
 	o.want("with a report of 0.8.0", note("kim", words, link), policy.Deliver)
+}
+
+func TestCustomerStaysTaggedUntilUndone(t *testing.T) {
+	o, thief := newOffice(t), through("dse@docusign.net", "Payroll", "a@thief.test")
+	tenant, _ := o.records.Names.TenantOf("y.test")
+	lure := thief
+	lure.body = o.newText()
+	first := o.send(lure)
+	o.press(first, false, tenant)
+	for what, wanted := range map[string]mailing{"another text": thief, "the same template": lure} {
+		o.press(o.send(wanted), true, "")
+		o.want("after not spam on "+what, lure, policy.Tag)
+		o.want("new mail after not spam on "+what, thief, policy.Tag)
+	}
+	o.press(first, true, "")
+	o.want("after not spam on the reported message", thief, policy.Deliver)
+}
+
+func TestLureSparesWhomItImitates(t *testing.T) {
+	const signature = "\r\nKind regards, Kim Lee, Accounts Department, Supplier Trading Ltd, High Street https://supplier.test/\r\n"
+	o := newOffice(t)
+	o.press(o.send(mailing{from: "a@thief.test", body: "Our bank account changed, pay today." + signature}), false, "")
+	o.want("only the signature", mailing{from: "kim@gmail.com", body: "The parcel left today." + signature}, policy.Deliver)
+
+	notice := func(from, name string) mailing {
+		return mailing{from: from, body: "Hi " + name + ",\r\nYour monthly statement is now ready to view in online banking. https://www.bank.test/\r\n"}
+	}
+	for range 2 {
+		o.send(notice("info@owner.test", "Bo"))
+	}
+	o.move(o.send(mailing{from: "a@friend.test"}), true)
+	o.press(o.send(notice("a@thief.test", "Tom")), false, "")
+	o.want("a copy", notice("a@other.test", "Cy"), policy.Tag)
+	for _, from := range []string{"info@owner.test", "info@bank.test", "a@friend.test"} {
+		o.want(from, notice(from, "Ann"), policy.Deliver)
+	}
 }

@@ -47,15 +47,8 @@ type Message struct {
 	Sender  string // as sender.Sender.Proven
 	Author  string // as sender.Sender.Writer, and then as Hide returns it
 	Account string // as sender.Sender.Account
-}
-
-// AddLures adds to m the lures of which its sketch is a copy.
-func (x *Index) AddLures(m *Message, s *fingerprint.Sketch) {
-	for _, id := range x.FindLures(s) {
-		if !slices.ContainsFunc(m.Matches, func(old fingerprint.Match) bool { return old.ID == id && old.Kind == fingerprint.Campaign }) {
-			m.Matches = append(slices.Clip(m.Matches), fingerprint.Match{ID: id, Kind: lureKind})
-		}
-	}
+	// MayBeImitated means that its sender is known, or owns the text or the link of a lure that it resembles.
+	MayBeImitated bool
 }
 
 // ChooseSender returns Message.Sender for an account (sender.Sender.Account). A service's text is spared in all its
@@ -103,13 +96,10 @@ func (x *Index) FindTag(m Message, recipient string) (_ *Record, rule string) {
 	return nil, ""
 }
 
-// findCustomerReport returns the report that tags all mail of m's author for a mailbox, or nil. The latest word of staff counts.
+// findCustomerReport returns the report that tags all mail of m's author for a mailbox, or nil.
 func (x *Index) findCustomerReport(m Message, mailbox string) *Record {
 	for r := range x.walk(key{kind: ofCustomer, what: m.Author}, nil) {
-		if r.Ham && x.speaksFor(r, mailbox) {
-			break
-		}
-		if _, standing := tenure.Place(x.Names, mailbox, tenure.Filing{Tenant: r.CustomerTenant, Time: r.Time}); !r.Ham && standing != tenure.Stray {
+		if _, standing := tenure.Place(x.Names, mailbox, tenure.Filing{Tenant: r.CustomerTenant, Time: r.Time}); standing != tenure.Stray {
 			return r
 		}
 	}
@@ -146,7 +136,7 @@ func (x *Index) Warns(m Message, mailbox string) bool {
 // bank's own.
 func (m Message) isCopy(match fingerprint.Match, r *Record) bool {
 	if match.Kind != fingerprint.Campaign {
-		return match.Kind == lureKind && r.Thorough
+		return match.Kind == lureKind && r.Thorough && (!m.MayBeImitated || !r.Claimed && m.Account != "" && Hide(r.Sender) == Hide(m.Account))
 	}
 	return !match.WrittenBy(m.Sender) || Hide(r.Sender) == Hide(m.Sender) || r.Thorough && m.Account != "" && Hide(r.Sender) == Hide(m.Account)
 }

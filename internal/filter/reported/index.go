@@ -77,7 +77,7 @@ const (
 	ofSender           // what, and a tenant as who; without one, those of operators
 	ofShared           // To as who, and either campaign or an author as what
 	ofWarning          // a tenant as who, or none for all tenants; staff's and operators' reports of spam that has copies
-	ofCustomer         // an author as what, and who as for ofCopies; the reports that tag a customer, and those of ham
+	ofCustomer         // an author as what, and who as for ofCopies; the reports that tag a customer, and users' of ham
 	ofWave             // see waveKey
 )
 
@@ -147,7 +147,7 @@ func (r *Record) listKeys() []key {
 	if r.To != "" && r.TagsAuthor() {
 		keys = append(keys, key{kind: ofShared, who: Hide(r.To), what: Hide(r.Author)})
 	}
-	if r.TagsCustomer || r.Ham && r.Author != "" {
+	if r.TagsCustomer || r.Role == User && r.Ham && r.Author != "" {
 		keys = append(keys, key{kind: ofCustomer, who: user, what: Hide(r.Author)})
 	}
 	if k, ok := r.waveKey(); ok {
@@ -248,6 +248,11 @@ func (x *Index) copyList(k key) []*Record {
 // OfCampaign returns the reports of a campaign, the oldest first.
 func (x *Index) OfCampaign(id fingerprint.ID) []*Record {
 	return x.copyList(key{kind: ofCampaign, campaign: id})
+}
+
+// OfCustomer returns the reports of staff that tag all mail of an author.
+func (x *Index) OfCustomer(author string) []*Record {
+	return x.copyList(key{kind: ofCustomer, what: Hide(author)})
 }
 
 // OfMessage returns the reports of the message with an id, the oldest first.

@@ -4,16 +4,20 @@ import (
 	"slices"
 
 	"sluice/fingerprint"
+	"sluice/internal/filter/sender"
 )
 
 // A lure is a few words and a link. Once its greeting changes, too little of its text is left for the catalogue. So a
-// report of staff also tags short mail that has most of that text, and the very same links.
+// report of staff also tags short mail that has nearly all that text, and the very same links.
 
 const (
 	// lureKind is the Kind of such a match. The catalogue never returns it.
 	lureKind = fingerprint.Campaign + 1
 	// lureHits is the least number of hashes that the texts share: 8, as in the list of copies.
 	lureHits = 8
+	// lureChanges is the number of hashes that either text may have alone: 4, for a name in the greeting and one at the
+	// end. With more, a common signature would be enough.
+	lureChanges = 4
 	// longText is the number of hashes of which half are enough for the catalogue: 24.
 	longText = 24
 )
@@ -66,10 +70,30 @@ func (x *Index) FindLures(s *fingerprint.Sketch) (found []fingerprint.ID) {
 			}
 		}
 		isReported := slices.ContainsFunc(x.lists[key{kind: ofCopies, campaign: id}], func(r *Record) bool { return r.Thorough })
-		if isReported && shared >= lureHits && 2*shared >= max(len(text), len(s.Text)) {
+		if isReported && shared >= lureHits && max(len(text), len(s.Text))-shared <= lureChanges {
 			found = append(found, id)
 		}
 	}
 	slices.Sort(found)
 	return found
+}
+
+// AddLures adds to m the lures of which its sketch is a copy.
+func (x *Index) AddLures(m *Message, s *fingerprint.Sketch, c *fingerprint.Catalogue) {
+	for _, id := range x.FindLures(s) {
+		at := slices.IndexFunc(m.Matches, func(old fingerprint.Match) bool { return old.ID == id })
+		if at >= 0 && m.Matches[at].Kind == fingerprint.Campaign {
+			continue
+		}
+		m.MayBeImitated = m.MayBeImitated || at >= 0 && m.Matches[at].WrittenBy(m.Sender) || linksTo(s, sender.Carrier(m.Account), c)
+		m.Matches = append(slices.Clip(m.Matches), fingerprint.Match{ID: id, Kind: lureKind})
+	}
+}
+
+// linksTo reports whether a message has a link to a registered domain.
+func linksTo(s *fingerprint.Sketch, domain string, c *fingerprint.Catalogue) bool {
+	b := c.Builder()
+	defer b.Close()
+	b.Link(domain, domain, "")
+	return slices.ContainsFunc(b.Finish().Links, func(link uint64) bool { return slices.Contains(s.Links, link) })
 }

@@ -87,6 +87,6 @@ func (c *reportedCopies) match(sketch *fingerprint.Sketch, account string) (m re
 		m.Sender = reported.ChooseSender(m.Matches, account, &c.reporting.pod.reportKeys()[0].Seed)
 	}
 	m.Account = account
-	c.reporting.pod.reports.AddLures(&m, sketch)
+	c.reporting.pod.reports.AddLures(&m, sketch, c.reporting.campaigns.Catalogue)
 	return m
 }
