@@ -59,7 +59,7 @@ func (r *review) Note() *web.Note {
 	}
 	if i := slices.IndexFunc(r.Results, func(one reviewed) bool { return one.problem() != "" }); i >= 0 {
 		why := r.Results[i].problem()
-		if len(sound) > 0 {
+		if len(sound) > 0 && !r.Results[i].isSpared {
 			why = "As for the others: " + why
 		}
 		if n.Class, n.Text = "soon", strings.TrimSpace(n.Text+" "+why); len(r.Done())+spared < len(r.Results) {
@@ -80,6 +80,9 @@ func (r *review) describe(sound []reviewed) (head, text string) {
 	case r.Do == "ham":
 		if slices.ContainsFunc(sound, func(one reviewed) bool { return one.row.IsHeld() }) {
 			text = "It is delivered only if you press Deliver."
+		}
+		if slices.ContainsFunc(sound, func(one reviewed) bool { return one.Report != nil && one.Report.StaysTagged }) {
+			text = strings.TrimSpace(text + " " + reports.SayStillTagged)
 		}
 		return web.CountMessages(len(sound)) + " reported as not spam", text
 	}

@@ -22,7 +22,7 @@ func (c *Pages) explainSkip(row *tableRow, entry string, customers map[string]re
 	switch _, hasCustomer := customers[row.outcome.ID]; {
 	case !remedy.IsProven(row.outcome, entry):
 		return skipsForged
-	case hasCustomer, c.reports.IsService(entry), entry == row.MailingList:
+	case hasCustomer, c.reports.IsService(entry), c.reports.IsBrand(entry), entry == row.MailingList:
 		return skipsShared
 	}
 	return ""

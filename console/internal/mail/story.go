@@ -95,7 +95,7 @@ func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) *story {
 	if !o.IsOutgoing() {
 		s.Answer = c.AnswerFor(o, s.isMistake())
 	}
-	s.Causes, s.Report = c.reports.ShowCauses(q.Who, o), c.offerReport(q, o)
+	s.Causes, s.Report = c.reports.ShowCauses(q, o), c.offerReport(q, o)
 	if !q.JSON {
 		s.course = c.findCourse(q, o)
 	}

@@ -78,6 +78,12 @@ func (c *Pages) IsService(name string) bool {
 	return list.IsService(name) || list.IsService(policy.DomainOf(name))
 }
 
+// IsBrand reports whether an address is listed as a brand's own. Those that it gives to its users are not.
+func (c *Pages) IsBrand(address string) bool {
+	list, domain := c.listSites(), policy.DomainOf(address)
+	return list.IsBrand(domain) && !list.IsShared(domain)
+}
+
 func (c *Pages) listSites() *sites.List {
 	if desk := c.site.ReportDesk(); desk != nil && desk.Sites != nil {
 		return cmp.Or(desk.Sites(), sites.Default())

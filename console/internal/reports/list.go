@@ -189,9 +189,13 @@ func (c *Pages) addWave(row *Row, wave []*reported.Record) {
 	for _, r := range wave[max(0, len(wave)-ListLimit):] { // each can cost a request, and hits go to the newest that applies
 		row.Hits += c.site.ReportDesk().CountHits(r)
 	}
-	if slices.ContainsFunc(wave, func(r *reported.Record) bool { return r.Author != wave[0].Author || r.Sender != wave[0].Sender }) {
-		row.Sender = ""
+	var senders []string
+	for _, r := range wave {
+		if name := cmp.Or(r.Author, r.Sender); name != "" {
+			senders = append(senders, reported.Show(name))
+		}
 	}
+	row.Sender = web.NameFirst(web.Union(senders, nil))
 }
 
 // OlderReports is Older, also on the page that answers an undo.
@@ -223,6 +227,7 @@ func (c *Pages) findReport(q *web.Call) (*reported.Record, error) {
 // A reportDetails is the page of one report. An operator decides there whether it rejects.
 type reportDetails struct {
 	Row
+	OwnSender     string            `json:"-"` // Row has those of the whole wave
 	Proven, Known bool              `json:"-"` // its sender is
 	Crowded       bool              `json:"-"` // as backend.ReportDesk.IsCrowded
 	RejectsUntil  time.Time         `json:"-"`
@@ -236,6 +241,9 @@ func (c *Pages) showOneReport(q *web.Call) (any, error) {
 	}
 	titled, _ := c.addSubjects(q, r)
 	page := &reportDetails{Row: c.rowWithSubject(q.Who, titled[0]), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.setup.Now().Add(reported.Life)}
+	if page.OwnSender = page.Sender; !q.JSON {
+		c.addWave(&page.Row, c.listWave(q.Who, r))
+	}
 	page.Crowded = c.site.ReportDesk().IsCrowded != nil && c.site.ReportDesk().IsCrowded()
 	if q.Who.All {
 		page.Appeals = c.ListAppeals(r, "")
@@ -291,8 +299,14 @@ func (c *Pages) undoReport(q *web.Call) (any, error) {
 		return row, nil
 	}
 	told := &web.Note{Head: "Undone", Text: "This report no longer has any effect."}
-	if others := c.site.ReportDesk().OfCampaign(cmp.Or(r.Campaigns...)); slices.ContainsFunc(others, (*reported.Record).Rejects) {
+	desk, scope := c.site.ReportDesk(), ScopeOf(q.Who)
+	tags := func(one *reported.Record) bool {
+		return one.Role != reported.User && one.Gentle && (one.Copies || one.TagsCustomer) && desk.IsIn(scope, one)
+	}
+	if others := desk.OfCampaign(cmp.Or(r.Campaigns...)); slices.ContainsFunc(others, (*reported.Record).Rejects) {
 		told.Class, told.Text = "soon", sayStillRefused
+	} else if !r.Ham && slices.ContainsFunc(append(others, desk.OfCustomer(r.Author)...), tags) {
+		told.Class, told.Text = "soon", SayStillTagged
 	}
 	return &reportPage{List: c.reportsBefore(q, nil), Operator: q.Who.All, Saved: told}, nil
 }
@@ -338,12 +352,15 @@ func (c *Pages) ListReportedSenders(p *web.Person, mailbox string) (rows []Row) 
 	return rows
 }
 
-// ShowCauses returns the reports on which a verdict rests. Of one beyond the scope of p it tells only the role and the time.
-func (c *Pages) ShowCauses(p *web.Person, o *tracking.Outcome) (rows []Row) {
+// ShowCauses returns the reports on which a verdict rests. Of one beyond the visitor's scope it tells only the role and the time.
+func (c *Pages) ShowCauses(q *web.Call, o *tracking.Outcome) (rows []Row) {
+	p := q.Who
 	for _, r := range c.ListCauses(p, o) {
 		row := Row{Time: r.Time, As: "spam", Role: r.Role.String()}
 		if c.site.ReportDesk().IsIn(ScopeOf(p), r) {
-			row = c.RowOf(p, r)
+			if row = c.RowOf(p, r); !q.JSON {
+				c.addWave(&row, c.listWave(p, r))
+			}
 		}
 		rows = append(rows, row)
 	}

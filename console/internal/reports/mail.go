@@ -81,6 +81,11 @@ func (c *Pages) ReportMail(q *web.Call, in Reporting, as string, o *tracking.Out
 	if err != nil {
 		return done, err
 	}
+	if made := done.Record; made != nil && made.Ham && made.Role != reported.User {
+		done.StaysTagged = slices.ContainsFunc(c.site.ReportDesk().OfCustomer(made.Author), func(r *reported.Record) bool {
+			return c.site.ReportDesk().IsIn(ScopeOf(q.Who), r) || slices.Contains(c.ListCauses(q.Who, o), r)
+		})
+	}
 	return done, c.UndoReports(q, ended...)
 }
 

@@ -11,7 +11,9 @@ import (
 
 const (
 	sayCustomerTagged = "All mail of the reported customer through this service is tagged in the organisation that got it."
-	sayBan            = "An admin can ban a link or a phrase under Lists."
+	// SayStillTagged follows an undo, or a report as not spam, that has not ended the tags.
+	SayStillTagged = "Such mail is still tagged until you undo the other reports."
+	sayBan         = "An admin can ban a link or a phrase under Lists."
 )
 
 // LimitPromise returns what can truly be said of some reports in place of a promise to tag copies, and what stops the

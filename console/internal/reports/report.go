@@ -36,6 +36,8 @@ type ReportResult struct {
 
 	Ham    bool             `json:"-"`
 	Record *reported.Record `json:"-"` // nil: it has none
+	// StaysTagged means that staff want a message, but its customer is still reported.
+	StaysTagged bool `json:"-"`
 }
 
 // maxReports is the largest number of reports that are read at once. Further ones are refused.
@@ -213,6 +215,8 @@ func (r *ReportResult) Describe(undone bool) *web.Note {
 	switch {
 	case r.State == "refuse" && r.Ham != undone:
 		return &web.Note{Class: "soon", Head: "Noted", Text: sayStillRefused}
+	case r.StaysTagged:
+		return &web.Note{Class: "soon", Head: "Noted", Text: SayStillTagged}
 	case r.Record != nil && !r.IsIdle():
 		_, does := effectOf(r.Record)
 		return &web.Note{Head: "Reported", Text: LimitPromise(does, r.Record)}

@@ -32,6 +32,9 @@ const shownLink = 80
 // sayInside is the note of a link that stands in another one.
 const sayInside = "This address stands inside the link, which may or may not lead there."
 
+// sayRedirects is the note of a host whose link has another one inside.
+const sayRedirects = "This may be an honest site that only redirects. If so, do not ban all links to it."
+
 // chooseLink returns the entry for a line with a valid link, or "" for none. If it may reject good mail, or if it is not clear
 // what is meant, the form gets a question.
 func (c *Pages) chooseLink(q *web.Call, owner, line string, f *bannedForm) string {
@@ -39,7 +42,11 @@ func (c *Pages) chooseLink(q *web.Call, owner, line string, f *bannedForm) strin
 	tenant, _ := c.setup.TenantOf(owner)
 	ask := linkQuestion{Link: wire.OneLine(web.Plain(line), shownLink), Field: "ban " + cmp.Or(link.Page, link.Host)}
 	doubt := c.doubtHost(tenant, link)
-	ask.addChoices(link, doubt)
+	if link.Inside != nil {
+		ask.addChoices(link, cmp.Or(doubt, sayRedirects))
+	} else {
+		ask.addChoices(link, doubt)
+	}
 	if _, isPage := banlist.CutPagePrefix(line); isPage || link.Host != "" && doubt == "" && link.Inside == nil {
 		return cmp.Or(link.Host, link.Page)
 	}

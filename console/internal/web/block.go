@@ -229,6 +229,18 @@ func (c *Gate) Overrule(q *Call) (*Note, error) {
 	return c.Saved(q, n), nil
 }
 
+// nameBlocking names the first owners below another who still block one of these entries, as Overrule leaves them.
+func (c *Gate) nameBlocking(q *Call, above string, entries []string) string {
+	var names []string
+	rights := c.rights.WithMemo()
+	for _, owner := range c.site.Adviser().ListBlocking(q.Context(), above, entries) {
+		if rights.Over(q.Who, owner) != Nobody {
+			names = append(names, c.setup.NameOwner(owner))
+		}
+	}
+	return NameFirst(names)
+}
+
 // SayRemoved says how many allow entries were removed.
 func SayRemoved(n int) string {
 	if n == 1 {

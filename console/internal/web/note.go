@@ -146,6 +146,11 @@ func (c *Gate) NoteOfTyped(q *Call, owner string, add, remove Listing) *Note {
 	if len(add.Block) > 0 {
 		n.AddBlock(c.checkTypedBlocks(q, owner, add.Block))
 	}
+	if len(remove.Block) > 0 && len(add.Allow)+len(add.Block) == 0 && !q.JSON {
+		if names := c.nameBlocking(q, owner, remove.Block); names != "" {
+			n.Class, n.Text = "soon", "These lists still have the block: "+names+"."
+		}
+	}
 	if len(add.Allow) != 1 || q.JSON {
 		return c.Saved(q, n)
 	}

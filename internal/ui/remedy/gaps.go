@@ -441,3 +441,16 @@ func (a Adviser) ListOutranking(owner, block string, m Seen) (entries []string) 
 	}
 	return entries
 }
+
+// ListBlocking returns the owners below another in whose lists people have blocked one of these entries.
+func (a Adviser) ListBlocking(ctx context.Context, above string, entries []string) (owners []string) {
+	s, sorted := &gapSearch{Adviser: a, ctx: ctx}, slices.Sorted(slices.Values(entries))
+	for owner := range s.withMailboxes(above, s.listSettled(above)) {
+		for _, r := range a.Records(owner, settings.Block) {
+			if _, found := slices.BinarySearch(sorted, r.Name); found {
+				owners = append(owners, owner)
+			}
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(owners)))
+}
