@@ -68,7 +68,7 @@ func (n Notice) Text(url string) string {
 		fmt.Fprintf(&b, "%s/reports\n\n", url)
 	}
 	for _, w := range n.Waves[:min(len(n.Waves), mostLinks)] {
-		fmt.Fprintf(&b, "%d users have reported this message. See who else got it:\n%s/mail?copies_of=%s\n\n", w.Users, url, w.Report)
+		fmt.Fprintf(&b, "%d users have reported this message or others from its sender. See who else got it:\n%s/mail?copies_of=%s\n\n", w.Users, url, w.Report)
 	}
 	fmt.Fprintf(&b, "You get this mail as an admin or operator, at most once in %.0f minutes.\n", pause.Minutes())
 	return b.String()

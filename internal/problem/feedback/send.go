@@ -6,6 +6,7 @@
 package feedback
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -49,8 +50,10 @@ type Sender struct {
 	Pods    Pods
 	Keys    seal.Keys
 	Readers func(tenant string) []string
-	// Send reports whether the mail need not be sent again.
-	Send func(ctx context.Context, to string, n Notice) bool
+	// Operators get what has bounced at all of a tenant's readers.
+	Operators func() []string
+	// Send returns the class of the server's reply.
+	Send func(ctx context.Context, to string, n Notice) int
 	// Keep has the stores keep a change of a register.
 	Keep  func(context.Context, persist.Write)
 	Now   func() time.Time
@@ -61,8 +64,10 @@ type Sender struct {
 
 // A progress is the value of a register, big-endian, in microseconds since 1970. A later version may append more.
 type progress struct {
-	Told int64 // items up to this time need no notice
-	Next int64 // the register is left alone until this time
+	Told    int64 // items up to this time need no notice
+	Next    int64 // the register is left alone until this time
+	Heard   int64 // Told of the last notice that was delivered
+	Bounced int64 // since when notices are rejected; 0: they are not
 }
 
 // everybody is the reader whose progress holds for all. It has the first start of a version that sends these notices.
@@ -83,8 +88,15 @@ func (s *Sender) Round(ctx context.Context) {
 	until, byReader := now.Add(-spread).UnixMicro(), map[string][]item{}
 	for tenant, items := range s.listItems(now.Add(-reach)) {
 		items = slices.DeleteFunc(items, func(i item) bool { return i.time <= since || i.time > until })
-		for _, to := range s.Readers(tenant) {
+		readers := s.Readers(tenant)
+		for _, to := range readers {
 			byReader[to] = append(byReader[to], items...)
+		}
+		unheard := s.listUnheard(ctx, readers, items, until)
+		for _, to := range s.Operators() {
+			if !slices.Contains(readers, to) {
+				byReader[to] = append(byReader[to], unheard...)
+			}
 		}
 	}
 	for to, items := range byReader {
@@ -93,6 +105,26 @@ func (s *Sender) Round(ctx context.Context) {
 		}
 		s.tell(ctx, to, items, until)
 	}
+}
+
+// listUnheard returns the items that no reader has got, if notices bounce at all of them. None is dated before the
+// bounce, as an operator may have been told of later items by then.
+func (s *Sender) listUnheard(ctx context.Context, readers []string, items []item, until int64) (unheard []item) {
+	var heard, bounced int64
+	for _, to := range readers {
+		p, err := s.read(ctx, to)
+		if err != nil || p.Bounced == 0 || p.Bounced > until {
+			return nil
+		}
+		heard, bounced = max(heard, p.Heard), max(bounced, p.Bounced)
+	}
+	for _, i := range items {
+		if i.time > heard {
+			i.time = max(i.time, bounced)
+			unheard = append(unheard, i)
+		}
+	}
+	return unheard
 }
 
 // findBeginning returns the time up to which nothing is told, so that an upgrade brings no notice of old things.
@@ -104,7 +136,7 @@ func (s *Sender) findBeginning(ctx context.Context, now time.Time) (int64, error
 	if p.Told == 0 {
 		p.Told = s.Began.UnixMicro()
 	}
-	return p.Told, s.write(ctx, everybody, progress{p.Told, now.Add(reach).UnixMicro()}) // before it expires
+	return p.Told, s.write(ctx, everybody, progress{Told: p.Told, Next: now.Add(reach).UnixMicro()}) // before it expires
 }
 
 // tell sends a reader one notice about the items that are new to him and still open.
@@ -115,12 +147,21 @@ func (s *Sender) tell(ctx context.Context, to string, items []item, until int64)
 	if err != nil || len(items) == 0 || now.UnixMicro() < p.Next {
 		return
 	}
-	if s.write(ctx, to, progress{p.Told, now.Add(retryPause).UnixMicro()}) != nil { // keeps other pods away
+	p.Next = now.Add(retryPause).UnixMicro()
+	if s.write(ctx, to, p) != nil { // keeps other pods away
 		return
 	}
-	done := progress{Told: until}
+	done := progress{Told: until, Heard: p.Heard, Bounced: p.Bounced}
 	if n := countOpen(ctx, items); n.Requests+len(n.Waves) > 0 {
-		if ctx.Err() != nil || !s.Send(ctx, to, n) {
+		if ctx.Err() != nil {
+			return
+		}
+		switch s.Send(ctx, to, n) {
+		case 2:
+			done.Heard, done.Bounced = until, 0
+		case 5:
+			done.Bounced = cmp.Or(p.Bounced, s.Now().UnixMicro())
+		default:
 			return
 		}
 		done.Next = now.Add(pause).UnixMicro()

@@ -28,6 +28,7 @@ type world struct {
 	pods    []*Sender
 	stored  map[[16]byte][]byte
 	got     map[string][]Notice
+	bounces map[string]bool
 	deliver func(to string) bool // nil: all mail is taken
 }
 
@@ -61,7 +62,10 @@ func newWorld(t *testing.T) *world {
 		return quarantine.Held{State: quarantine.State(id)}, map[string]error{"gone": quarantine.ErrGone, "unknown": quarantine.ErrUnknown}[id]
 	}
 	w.Search = func(_ context.Context, q tracking.Query) (tracking.Result, error) {
-		return tracking.Result{Mail: []tracking.Outcome{{Verdict: q.IDs[0], To: make([]tracking.Recipient, 1)}}}, nil
+		if len(q.IDs) == 0 {
+			return tracking.Result{Mail: []tracking.Outcome{{Verdict: "delivered", ReleaseOf: "held"}}}, nil
+		}
+		return tracking.Result{Mail: []tracking.Outcome{{ID: q.IDs[0], Verdict: q.IDs[0], To: make([]tracking.Recipient, 1)}}}, nil
 	}
 	w.restart()
 	return w
@@ -79,19 +83,23 @@ func (w *world) restart() {
 	for _, members := range [][]string{{"a", "b", "old"}, {"b", "a", "old"}} {
 		w.pods = append(w.pods, &Sender{
 			Source: w.Source, Pods: pod{memory, members}, Keys: seal.New([]byte("secret")), Now: w.clock, Began: w.now, Send: w.send,
-			Readers: func(tenant string) []string { return readers[tenant] },
-			Keep:    func(_ context.Context, one persist.Write) { w.stored[one.Key] = one.Value },
+			Readers:   func(tenant string) []string { return readers[tenant] },
+			Operators: func() []string { return []string{"ops"} },
+			Keep:      func(_ context.Context, one persist.Write) { w.stored[one.Key] = one.Value },
 		})
 	}
 	w.pass(time.Second)
 }
 
-func (w *world) send(_ context.Context, to string, n Notice) bool {
+func (w *world) send(_ context.Context, to string, n Notice) int {
+	if w.bounces[to] {
+		return 5
+	}
 	if w.deliver != nil && !w.deliver(to) {
-		return false
+		return 4
 	}
 	w.got[to] = append(w.got[to], n)
-	return true
+	return 2
 }
 
 func (w *world) pass(d time.Duration) {
@@ -200,12 +208,16 @@ func TestWhichReportsAreTold(t *testing.T) {
 		staffOf string
 		want    int
 	}{
-		"one user":                 {change: func(r *reported.Record) { r.Who = "ann@firm.test" }},
-		"not spam":                 {change: func(r *reported.Record) { r.Ham = true }},
-		"not delivered":            {change: func(r *reported.Record) { r.Message = "quarantined" }},
-		"too short for a campaign": {change: func(r *reported.Record) { r.Campaigns, r.Text = nil, 7 }, want: 1},
-		"known to the staff":       {func(*reported.Record) {}, "firm", 0},
-		"known to other staff":     {func(*reported.Record) {}, "school", 1},
+		"one user":                  {change: func(r *reported.Record) { r.Who = "ann@firm.test" }},
+		"not spam":                  {change: func(r *reported.Record) { r.Ham = true }},
+		"not delivered":             {change: func(r *reported.Record) { r.Message = "quarantined" }},
+		"too short for a campaign":  {change: func(r *reported.Record) { r.Campaigns, r.Text = nil, 7 }, want: 1},
+		"released":                  {change: func(r *reported.Record) { r.Message = "held" }, want: 1},
+		"only the sender is shared": {change: func(r *reported.Record) { r.Campaigns[0], r.Author = fingerprint.ID(r.Who[1]), "a@x.test" }, want: 1},
+		"the sender is shared too":  {change: func(r *reported.Record) { r.Author = "a@x.test" }, want: 1},
+		"nothing is shared":         {change: func(r *reported.Record) { r.Campaigns[0] = fingerprint.ID(r.Who[1]) }},
+		"known to the staff":        {func(*reported.Record) {}, "firm", 0},
+		"known to other staff":      {func(*reported.Record) {}, "school", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -217,4 +229,17 @@ func TestWhichReportsAreTold(t *testing.T) {
 			w.want("boss", c.want, 0, c.want)
 		})
 	}
+}
+
+func TestOperatorsGetWhatBouncesAtAllAdmins(t *testing.T) {
+	w := newWorld(t)
+	w.bounces = map[string]bool{"it": true}
+	w.ask("school", "1")
+	w.pass(time.Hour)
+	w.want("ops", 0, 0, 0)
+	w.bounces["head"] = true
+	w.ask("school", "2")
+	w.ask("club", "3")
+	w.pass(2 * time.Hour)
+	w.want("ops", 2, 2, 0)
 }

@@ -66,25 +66,41 @@ func (s Source) isAsked(ctx context.Context, request settings.Record) bool {
 	return h.State != quarantine.Released
 }
 
-// A reportedMail is a message with its copies at one tenant.
+// A reportedMail is a message with its copies, or else the mail of one sender, at one tenant.
 type reportedMail struct {
 	tenant   string
 	campaign fingerprint.ID // or the id of its sketch, if it is too short to have one
+	sender   string
 }
 
-// groupReports returns each user's first report of each mail as spam, the oldest first.
+// groupReports returns each user's first report of each mail as spam, the oldest first. Reports that are too few for
+// their campaign are grouped by sender, as a greeting gives each copy of a short lure a campaign of its own.
 func (s Source) groupReports(since time.Time) map[reportedMail][]*reported.Record {
 	groups := map[reportedMail][]*reported.Record{}
+	add := func(mail reportedMail, r *reported.Record) {
+		isKnown := mail.campaign != 0 || mail.sender != ""
+		if isKnown && !slices.ContainsFunc(groups[mail], func(earlier *reported.Record) bool { return earlier.Who == r.Who }) {
+			groups[mail] = append(groups[mail], r)
+		}
+	}
+	var all []*reported.Record
 	for _, r := range slices.Backward(s.Reports.List(reported.Scope{All: true}, nil, mostReports)) {
 		if r.Time.Before(since) || r.Role != reported.User || r.Ham || !s.Reports.IsIn(reported.Scope{Tenants: []string{r.Tenant}}, r) {
 			continue
 		}
-		mail := reportedMail{r.Tenant, cmp.Or(cmp.Or(r.Campaigns...), r.Text)}
-		if mail.campaign != 0 && !slices.ContainsFunc(groups[mail], func(earlier *reported.Record) bool { return earlier.Who == r.Who }) {
-			groups[mail] = append(groups[mail], r)
+		all = append(all, r)
+		add(identifyMail(r), r)
+	}
+	for _, r := range all {
+		if len(groups[identifyMail(r)]) < several {
+			add(reportedMail{tenant: r.Tenant, sender: cmp.Or(r.Author, r.Sender)}, r)
 		}
 	}
 	return groups
+}
+
+func identifyMail(r *reported.Record) reportedMail {
+	return reportedMail{tenant: r.Tenant, campaign: cmp.Or(cmp.Or(r.Campaigns...), r.Text)}
 }
 
 // isReviewed reports whether the tenant's staff or an operator have judged the mail.
@@ -98,7 +114,7 @@ func (s Source) isReviewed(mail reportedMail, reports []*reported.Record) bool {
 	})
 }
 
-// isDelivered reports false if the history shows that each of the reported messages was stopped.
+// isDelivered reports false if the history shows that each of the reported messages was stopped, and not released.
 func (s Source) isDelivered(ctx context.Context, reports []*reported.Record) bool {
 	return slices.ContainsFunc(reports, func(r *reported.Record) bool {
 		if r.Message == "" {
@@ -111,6 +127,14 @@ func (s Source) isDelivered(ctx context.Context, reports []*reported.Record) boo
 		o := &found.Mail[0]
 		return slices.ContainsFunc(o.To, func(to tracking.Recipient) bool {
 			return !slices.Contains([]string{"held", "quarantined", "rejected"}, cmp.Or(to.Verdict, o.Verdict))
-		})
+		}) || s.isReleased(ctx, o, r.Who)
+	})
+}
+
+// isReleased reports whether a later attempt has delivered a quarantined message to a mailbox.
+func (s Source) isReleased(ctx context.Context, held *tracking.Outcome, mailbox string) bool {
+	found, _ := s.Search(ctx, tracking.Query{Owners: []string{mailbox}, From: policy.DomainOf(held.From), Since: held.Time})
+	return slices.ContainsFunc(found.Mail, func(o tracking.Outcome) bool {
+		return o.Verdict == "delivered" && (o.ReleaseOf == held.ID || o.Hold != "" && o.Hold == held.Hold)
 	})
 }
