@@ -264,7 +264,7 @@ func (t *table) Periods() (all []web.NavItem) {
 	return all
 }
 
-// HasSubjects, HasForecasts and CountRequests are about the rows of the page.
+// HasSubjects, HasForecasts and CountRequesters are about the rows of the page.
 func (t *table) HasSubjects() bool {
 	return slices.ContainsFunc(t.Rows, func(r *tableRow) bool { return r.Subject != "" })
 }
@@ -273,8 +273,14 @@ func (t *table) HasForecasts() bool {
 	return slices.ContainsFunc(t.Rows, func(r *tableRow) bool { return r.Would != "" })
 }
 
-func (t *table) CountRequests() int {
-	return len(slices.DeleteFunc(slices.Clone(t.Rows), func(r *tableRow) bool { return !r.IsRequest() }))
+func (t *table) CountRequesters() int {
+	people := map[string]bool{}
+	for _, r := range t.Rows {
+		if r.IsRequest() {
+			people[r.held.Rcpt] = true
+		}
+	}
+	return len(people)
 }
 
 // saveTable returns the rows of a table as a file. Its name says if some are missing.
