@@ -1,6 +1,7 @@
 package quarantine
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -89,5 +90,34 @@ func TestAskingIsCalledWhatItIs(t *testing.T) {
 	check(Held{Where: AtSender}, "Ask for this message")
 	if a, _ := d.Propose(Person{}, Held{}, settings.Ask, Options{}); a.Reply != sayUnheard {
 		t.Error(a.Reply)
+	}
+}
+
+func TestRejectedRetryIsExplained(t *testing.T) {
+	for want, change := range map[string]func(*tracking.Outcome){
+		"virus":     func(o *tracking.Outcome) { o.Rule, o.Code, o.Content = "antivirus.infected", 550, 7 },
+		sayBounced:  func(o *tracking.Outcome) { o.To[0].Code = 552 },
+		sayReleased: func(o *tracking.Outcome) { o.To[0].Code, o.From = 550, "other@partner.test" },
+	} {
+		w := newWorld(t, clockAt(at("15 08:00")))
+		w.hold(at("15 07:00"), ann, "offer", func(o *tracking.Outcome) { o.Content = 7 })
+		w.hold(at("15 07:30"), ann, "offer", func(o *tracking.Outcome) { o.Hold, o.Verdict, o.Rule = "", "rejected", "" }, change)
+		a, err := w.desk("pod-1").Decide(t.Context(), Person{}, ann, policy.HoldKey("info@partner.test", "offer"), settings.Release, Options{})
+		if !strings.Contains(a.Reply, want) {
+			t.Errorf("%q, %v, want %q", a.Reply, err, want)
+		}
+	}
+}
+
+func TestRequestEndsWithTheEntryInTheVault(t *testing.T) {
+	w, id := newVaulted(t), policy.HoldKey("info@partner.test", "offer")
+	w.hold(w.clock, ann, "offer", func(o *tracking.Outcome) { o.Content = 7 })
+	w.put(settings.Ask, id)
+	w.clock = w.clock.Add(time.Minute)
+	w.hold(w.clock, ann, "offer", func(o *tracking.Outcome) { o.Hold, o.Verdict, o.Code, o.Content = "", "quarantined", 250, 7 })
+	d := w.start()
+	rows, _, _ := d.List(t.Context(), Query{Owners: []string{ann}})
+	if _, err := d.Get(t.Context(), ann, id); !errors.Is(err, ErrGone) || len(rows) > 0 {
+		t.Errorf("%d rows, %v", len(rows), err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/filter/catalog"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/ui/account"
 	"sluice/internal/vault"
@@ -43,6 +44,8 @@ type Held struct {
 	// given up, so that a release would deliver nothing.
 	LastAttempt time.Time `json:"last_attempt,omitzero"`
 	Stopped     bool      `json:"stopped,omitempty"`
+	// Refusal says in sentences why the sender has Stopped, if an attempt was rejected.
+	Refusal string `json:"-"`
 	// Delivered is when a message that a person has released was delivered; zero: not yet.
 	Delivered time.Time `json:"delivered,omitzero"`
 	// To is the recipient of a message that the mailbox has sent.
@@ -68,7 +71,7 @@ type Held struct {
 	entry    *vault.Entry // nil: it is not in the vault
 	standing tenure.Standing
 	content  uint32 // tracking.Outcome.Content
-	scanned  string // the antivirus rules, each after a space, of a message that a rule holds at its sender
+	scanned  string // the antivirus rules, each after a space, that a release by staff forgives
 
 	withheld float64 // these two are of policy.Weight
 	sure     bool
@@ -122,6 +125,11 @@ func heldFor(o *tracking.Outcome, place int) (h Held, ok bool) {
 		h.From = shown(tracking.QuoteAddress(o.Author), addressSize)
 	}
 	h.From = cmp.Or(h.From, shown(o.From, addressSize))
+	for _, f := range o.Findings {
+		if r := catalog.Find(f.Rule); h.ByRule && r.IsIn(catalog.Antivirus) && r.Flags&catalog.Convicts != 0 {
+			h.Rule = f.Rule // a release forgives the virus, so no other rule may hide it
+		}
+	}
 	h.explain(findingsFor(o, place))
 	keeps := senderKeeps
 	switch cmp.Or(to.Verdict, o.Verdict) {

@@ -219,8 +219,11 @@ func (d *Desk) Get(ctx context.Context, mailbox, id string) (Held, error) {
 		return Held{}, err
 	}
 	for _, h := range all {
-		if h.ID == id {
-			return d.withWarning(ctx, d.follow(ctx, h)), nil
+		if h.ID != id {
+			continue
+		}
+		if h = d.follow(ctx, h); h.ID != "" {
+			return d.withWarning(ctx, h), nil
 		}
 	}
 	if !whole {
@@ -385,6 +388,7 @@ func (d *Desk) isHeld(h *Held) bool {
 	_, deleted := d.Records.Get(h.Rcpt, settings.Delete, h.ID)
 	release, released := d.Records.Get(h.Rcpt, settings.Release, h.ID)
 	_, asked := d.Records.Get(h.Rcpt, settings.Ask, h.ID)
+	h.addFlags(release.Value)
 	listing := d.listed(h)
 	h.known = h.known || listing == policy.Allowed
 	switch {

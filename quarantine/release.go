@@ -1,6 +1,7 @@
 package quarantine
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -23,6 +24,7 @@ type Options struct{ Allow, Block bool }
 const (
 	sayReleased  = "It will arrive when the sender’s server tries again, mostly within half an hour."
 	sayStopped   = "Its sender seems to have stopped trying. If you want the message, ask the sender to send it again."
+	sayBounced   = "The recipient’s mail server refused it, or there is none."
 	sayAsked     = "Your mail administrator has been asked, and will decide."
 	sayUnheard   = "It is still held. Ask the people who run your mail server."
 	sayElsewhere = "It is in the mailbox for held mail. Whoever reads that mailbox can forward it."
@@ -91,7 +93,7 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 		a = Answer{State: Asked, Reply: sayAsked}
 	}
 	if a.Reply == sayReleased && h.Stopped {
-		a.Reply = sayStopped
+		a.Reply = cmp.Or(h.Refusal, sayStopped)
 	}
 	changes = []settings.Change{{Owner: h.Rcpt, Kind: what, Name: h.ID, Value: "yes"}}
 	if what == settings.Release {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sluice/internal/vault"
+	"sluice/internal/vault/vaultaccess"
 	"sluice/settings"
 	"sluice/stream/wire"
 )
@@ -49,6 +50,9 @@ func (d *Desk) CarryOut(ctx context.Context, h Held, a Answer, changes []setting
 		}
 	} else {
 		done, err := d.releaseStored(ctx, h)
+		if flagged, is := errors.AsType[*vaultaccess.FlaggedError](err); is {
+			return saveFlag(h, flagged.Rule, save)
+		}
 		if err != nil || done.State != Released {
 			return done, err
 		}

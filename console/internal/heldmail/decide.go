@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"sluice/console/internal/web"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/ui/account"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -26,9 +27,15 @@ func (c *Pages) Treat(q *web.Call, rcpt, id, act string, o quarantine.Options) (
 		act = settings.Ask
 	}
 	if act == settings.Release && c.lacksWarning(q, held) {
-		return held, quarantine.Answer{}, ErrUnwarned
+		told := &web.Failure{Status: http.StatusConflict, Text: held.Reason + " Open the message if you still want it."}
+		return held, quarantine.Answer{}, errors.Join(ErrUnwarned, told)
 	}
 	answer, err := mail.decide(q, held, act, o)
+	if answer.Failed { // a virus scanner may hold it now
+		if now, err := mail.Get(q.Context(), rcpt, held.ID); err == nil {
+			held = now
+		}
+	}
 	return held, answer, err
 }
 
@@ -61,17 +68,35 @@ func (c *Pages) DeleteCopy(q *web.Call, rcpt, id string) (held quarantine.Held, 
 	return held, answer, err
 }
 
-// ErrUnwarned means that a copy of what staff have reported was not released, as its page had no warning.
-var ErrUnwarned = &web.Failure{Status: http.StatusConflict, Text: account.WarnOfReport("") + " Open the message if you still want it."}
+// ErrUnwarned means that a message was not released, as its page had no warning.
+var ErrUnwarned = errors.New("the page has not warned of the message")
 
-// lacksWarning reports whether a form would release a copy of what staff have reported without having warned of it: its
-// page is older than the report, or is a list that could not look the message up. The field warned has the ids of the
-// messages that the page has warned of. Programs get the warning as a field, and are not held up.
+// IsFlagged reports whether a virus scanner holds a message.
+func IsFlagged(h quarantine.Held) bool {
+	return h.ByRule && catalog.Find(h.Rule).IsIn(catalog.Antivirus)
+}
+
+// NameWarning returns the field warned for a page that shows a message's reason, or "" if that warns of nothing.
+// A warning of phishing does not stand for one of a virus, nor the other way round.
+func NameWarning(h quarantine.Held) (name string) {
+	if h.Phishing {
+		name = h.ID
+	}
+	if IsFlagged(h) {
+		name += h.Rule + h.ID
+	}
+	return name
+}
+
+// lacksWarning reports whether a form would release a virus, or a copy of what staff have reported, without having warned of
+// it: its page is older than that news, or is a list that could not look the message up. Programs get the warning as a
+// field, and are not held up.
 func (c *Pages) lacksWarning(q *web.Call, h quarantine.Held) bool {
 	if q.JSON || h.State == quarantine.Released || c.Asks(q.Who, h) {
 		return false
 	}
-	return account.WarnsOfReport(h.Reason) && !slices.Contains(q.PostForm["warned"], h.ID) && q.URL.Query().Get("warned") != h.ID
+	isWarned := slices.Contains(q.PostForm["warned"], NameWarning(h)) || q.URL.Query().Get("warned") == NameWarning(h)
+	return !isWarned && (IsFlagged(h) || account.WarnsOfReport(h.Reason))
 }
 
 // NotSaved returns what to tell somebody whose decision was not saved, because the message could not

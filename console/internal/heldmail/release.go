@@ -1,6 +1,7 @@
 package heldmail
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"slices"
@@ -225,6 +226,7 @@ func (c *Pages) treatByLink(q *web.Call, page *releasePage, held quarantine.Held
 	if err != nil {
 		return err
 	}
+	held.ByRule = now.ByRule // after a virus scanner has stopped the release, one can only ask
 	c.reopen(q, page, held)
 	page.Decided = Decided{&answer, act, now.IsStored(), now.Stopped}
 	return nil
@@ -262,7 +264,7 @@ func (c *Pages) listSender(q *web.Call, page *releasePage, held quarantine.Held)
 	case held.State != quarantine.Released:
 		answer.Reply = "It is still held."
 	case held.Stopped:
-		answer.Reply = "Its sender seems to have stopped trying. If you want the message, ask the sender to send it again."
+		answer.Reply = cmp.Or(held.Refusal, "Its sender seems to have stopped trying. If you want the message, ask the sender to send it again.")
 	default:
 		answer.Reply = "It will arrive when the sender’s server tries again, mostly within half an hour."
 	}

@@ -254,8 +254,12 @@ func (c *Pages) deleteCopy(q *web.Call) (any, error) {
 // Path returns the path to which the page sends a decision.
 func (m *HeldMessage) Path(act string) string {
 	path := m.Shelf.Path + "/" + url.PathEscape(m.ID) + "/" + act
-	if act == settings.Release && m.Phishing {
-		path += "?warned=" + url.QueryEscape(m.ID)
+	if warning := heldmail.NameWarning(m.Held); act == settings.Release && warning != "" {
+		path += "?warned=" + url.QueryEscape(warning)
 	}
 	return path
 }
+
+// NameWarning and IsFlagged are those of package heldmail.
+func (*view) NameWarning(h quarantine.Held) string { return heldmail.NameWarning(h) }
+func (*view) IsFlagged(h quarantine.Held) bool     { return heldmail.IsFlagged(h) }

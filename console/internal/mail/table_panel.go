@@ -191,10 +191,10 @@ func (v *view) MayDeleteRows(rows []*tableRow) bool {
 	return slices.ContainsFunc(rows, func(r *tableRow) bool { return r.held != nil && v.MayDelete(r.held.Rcpt) })
 }
 
-// WarnedID returns the id of the row's held message if the row warns of it, or "". A form that delivers has to name it.
+// WarnedID returns the name of the row's warning of its held message, or "". A form that delivers has to name it.
 func (r *tableRow) WarnedID() string {
-	if r.held == nil || !r.Phishing {
+	if r.held == nil {
 		return ""
 	}
-	return r.held.ID
+	return heldmail.NameWarning(*r.held)
 }

@@ -17,12 +17,18 @@ type Access struct {
 	// TenureOf is that of tenure.Names. Nil: no name has changed hands.
 	TenureOf func(owner string) tenure.Tenure
 	// Release delivers a held entry once, and Restore a copy, as it is or attached to a new message. The
-	// reply is that of the recipient's server, or our own refusal. Errors are those of the vault.
+	// reply is that of the recipient's server, or our own refusal. Errors are those of the vault, or a *FlaggedError.
 	Release func(ctx context.Context, e vault.Entry) (wire.Reply, error)
 	Restore func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error)
 	// ReleaseStray is Release for an entry that no user has. Nil: Release is.
 	ReleaseStray func(ctx context.Context, e vault.Entry) (wire.Reply, error)
 }
+
+// A FlaggedError means that a held entry was not delivered, as a virus scanner now finds something for which mail is
+// quarantined. The entry passes once its card has a finding of the rule.
+type FlaggedError struct{ Rule string }
+
+func (e *FlaggedError) Error() string { return "quarantined again by " + e.Rule }
 
 // A Handle stands for an Access.
 type Handle struct{ access *Access }

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/VictoriaMetrics/metrics"
 
@@ -15,6 +16,7 @@ import (
 	"sluice/internal/filter/catalog"
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
+	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/unpack"
@@ -29,8 +31,8 @@ var ErrOtherTenant = errors.New("the recipient no longer belongs to the tenant t
 // again. All fields but Engines and Ledger are required. Its methods take entries with or without their cards.
 //
 // Each method returns a reply or an error. A 2xx is the server's: it has the message. After any other reply, the
-// server's or ours, the entry is as it was. An error is ErrOtherTenant or one of package vault, and then no server has
-// got the end of data (I2).
+// server's or ours, the entry is as it was. An error is ErrOtherTenant, a *vaultaccess.FlaggedError or one of package
+// vault, and then no server has got the end of data (I2).
 type Courier struct {
 	Vault *vault.Vault
 	// Send is that of the stream.Server.
@@ -105,10 +107,26 @@ func (c *Courier) deliver(ctx context.Context, shelf vault.Shelf, e vault.Entry,
 	case !may(names, m.To[0].To, &e):
 		return r, ErrOtherTenant
 	}
+	var flagged atomic.Pointer[vaultaccess.FlaggedError] // set by the session's goroutine
 	if c.Engines != nil {
-		m.Chain, m.Heeds = c.Engines(), func(f policy.Finding) bool { return isNews(f, &e.Card) }
+		m.Chain, m.Heeds = c.Engines(), func(f policy.Finding) bool {
+			counts := isNews(f, &e.Card)
+			if counts && shelf == vault.Held && isQuarantinedVirus(names.Policy, mailboxOf(m.To[0].To), f) {
+				flagged.CompareAndSwap(nil, &vaultaccess.FlaggedError{Rule: f.Rule})
+			}
+			return counts
+		}
 	}
-	return send(ctx, e, m)
+	if r, err = send(ctx, e, m); r.Class() == 5 && flagged.Load() != nil {
+		return r, flagged.Load()
+	}
+	return r, err
+}
+
+// isQuarantinedVirus reports whether a finding is a virus scanner's, and would quarantine new mail for a recipient.
+func isQuarantinedVirus(p *policy.Snapshot, to policy.Mailbox, f policy.Finding) bool {
+	e := p.Effect(&policy.Case{Route: p.Route(to.Domain), Scope: p.Scope(to).OnlyRules()}, &f)
+	return catalog.Find(f.Rule).IsIn(catalog.Antivirus) && e.Action.Reroutes() && !e.Shadow
 }
 
 // errNotDelivered has the vault withdraw a claim.
