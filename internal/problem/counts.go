@@ -53,6 +53,7 @@ type Hour struct {
 	Since      time.Time         `json:"since,omitzero"`       // when a pod began to count, if that was within the hour
 	Incomplete bool              `json:"incomplete,omitempty"` // a pod has given no counts
 	Tenants    map[string]Counts `json:"-"`
+	IsRefusing bool              `json:"-"` // no delivery has followed the last refusal
 }
 
 // Caveat says why the counts may be too low, or is "".

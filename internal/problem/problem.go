@@ -205,6 +205,8 @@ func DescribeFlow(all []Problem, hour Hour, hasDelivered bool, now time.Time) st
 	switch {
 	case isFlowing && hour.IsMostRefused() && hour.Delivered == 0:
 		return "No mail was delivered in the last hour."
+	case isFlowing && hour.IsMostRefused() && hour.IsRefusing:
+		return "No mail has been delivered since the last refusal."
 	case isFlowing && !hasDelivered && hour.Delivered == 0:
 		return "Ready. No mail has been delivered yet."
 	}

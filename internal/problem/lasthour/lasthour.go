@@ -76,7 +76,7 @@ func (c *Counter) Record(r *stream.Record) {
 		default:
 			c.queue.note(envelope, r.Time)
 			if (verdict == stream.Delivered || verdict == stream.Diverted) && !r.Duplicate && !to.Earlier {
-				counts.Delivered = 1
+				counts.Delivered, m.LastDelivery = 1, max(m.LastDelivery, r.Time.UnixMilli())
 			} else if verdict == stream.RefusedByServer && counts.Refused == 0 {
 				m.countRefusal(r, cmp.Or(to.Reply, r.Reply))
 				if !isFromSpool {
@@ -98,6 +98,7 @@ func (c *Counter) CountRefused(tenant string, now time.Time) {
 }
 
 func (m *minute) countRefusal(r *stream.Record, reply string) {
+	m.LastRefusal = max(m.LastRefusal, r.Time.UnixMilli())
 	codes, one := flow.CutText(reply), Refusal{Messages: 1}
 	old, isCounted := m.Refusals[codes]
 	if !isCounted && len(m.Refusals) == mostRefusals {

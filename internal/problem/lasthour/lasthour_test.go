@@ -109,7 +109,7 @@ func TestWhatCounts(t *testing.T) {
 
 func TestHeadlineQuotesTheCommonestRefusal(t *testing.T) {
 	var c Counter
-	const most = "Mail is flowing. Your server refused most mail of the last hour, mostly with "
+	const most = "No mail has been delivered since the last refusal. Your server refused most mail of the last hour, mostly with "
 	c.Record(makeRecord(0, stream.Delivered, ""))
 	for i, step := range [][2]string{
 		{"554 5.7.1 Dismissal is banned", "Mail is flowing."},
@@ -121,5 +121,9 @@ func TestHeadlineQuotesTheCommonestRefusal(t *testing.T) {
 		if c.Record(r); problem.HeadlineOfSite(nil, c.Sum(noon, r.Time).Hour(), true, r.Time) != step[1] {
 			t.Errorf("%d: %+v", i, c.Sum(noon, r.Time).Hour())
 		}
+	}
+	r := makeRecord(5, stream.Delivered, "")
+	if c.Record(r); problem.DescribeFlow(nil, c.Sum(noon, r.Time).Hour(), true, r.Time) != "Mail is flowing." {
+		t.Error("a delivery has followed the refusals, but mail is not said to flow")
 	}
 }

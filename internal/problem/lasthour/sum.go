@@ -14,6 +14,8 @@ type Sum struct {
 	Tenants  map[string]problem.Counts `json:",omitempty"`
 	Refusals map[string]Refusal        `json:",omitempty"` // by their codes
 	Since    time.Time                 `json:",omitzero"`  // see problem.Hour
+	// LastDelivery and LastRefusal are in milliseconds since 1970. Pods of 0.8.0 send neither.
+	LastDelivery, LastRefusal int64 `json:",omitempty"`
 	// Spooled is not exchanged, as each pod sees the whole spool.
 	Spooled *Spooled `json:"-"`
 }
@@ -58,6 +60,7 @@ func (s *Sum) Add(more Sum) {
 	for codes, r := range more.Refusals {
 		s.addRefusal(codes, r)
 	}
+	s.LastDelivery, s.LastRefusal = max(s.LastDelivery, more.LastDelivery), max(s.LastRefusal, more.LastRefusal)
 	s.Spooled = cmp.Or(s.Spooled, more.Spooled)
 	if more.Since.After(s.Since) {
 		s.Since = more.Since
@@ -66,7 +69,7 @@ func (s *Sum) Add(more Sum) {
 
 // Hour returns the sum as people get it.
 func (s Sum) Hour() problem.Hour {
-	h, most := problem.Hour{Since: s.Since, Tenants: s.Tenants}, 0
+	h, most := problem.Hour{Since: s.Since, Tenants: s.Tenants, IsRefusing: s.LastRefusal > s.LastDelivery}, 0
 	for _, counts := range s.Tenants {
 		h.Counts = h.Plus(counts)
 	}

@@ -32,6 +32,8 @@ type Reader struct {
 	To     func() []string // called only while a summary is due
 	Zone   *time.Location
 	URL    string // of the console; "": there are no links
+
+	HasScanner bool // for viruses
 }
 
 // A Sender is one pod's part. All fields are required.

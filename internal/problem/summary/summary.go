@@ -78,7 +78,10 @@ type section struct {
 
 // Sections returns the tables that have lines.
 func (s *Summary) Sections() []section {
-	all := []section{{"What it was", s.Effect.Kinds()}, {"What became of it", s.Effect.Outcomes()}, {"Counted separately", s.Effect.Others()}}
+	kinds := slices.DeleteFunc(s.Effect.Kinds(), func(l stats.Line) bool { // that 0 would be a false all-clear
+		return l.Title == stats.KindTitles[stats.Malware] && l.N == 0 && !s.HasScanner
+	})
+	all := []section{{"What it was", kinds}, {"What became of it", s.Effect.Outcomes()}, {"Counted separately", s.Effect.Others()}}
 	return slices.DeleteFunc(all, func(s section) bool { return len(s.Lines) == 0 })
 }
 

@@ -27,7 +27,7 @@ func TestSummaries(t *testing.T) {
 		Pods: cluster.New(cluster.Config{Secrets: secrets}),
 		Readers: func() []Reader {
 			return []Reader{
-				{Tenant: stats.All, To: func() []string { return []string{"ops"} }, Zone: time.UTC, URL: "https://filter.test"},
+				{Tenant: stats.All, To: func() []string { return []string{"ops"} }, Zone: time.UTC, URL: "https://filter.test", HasScanner: true},
 				{Tenant: "school", To: func() []string { return []string{"it"} }, Zone: time.FixedZone("", -5*3600)},
 			}
 		},
@@ -67,7 +67,7 @@ func TestSummaries(t *testing.T) {
 		}
 	}
 	at(7, 0)
-	at(8, 1, "to ops Sluice stopped 0 of 1,400 messages", "1 June to 7 June", "&lt;i&gt;inner.test", "https://filter.test/mail?view=review", "!too low")
+	at(8, 1, "to ops Sluice stopped 0 of 1,400 messages", "1 June to 7 June", "&lt;i&gt;inner.test", "https://filter.test/mail?view=review", "!too low", "Malware: 0")
 	restart := func(from map[[16]byte][]byte) {
 		s.Pods = cluster.New(cluster.Config{Secrets: secrets})
 		for key, value := range from {
@@ -81,7 +81,7 @@ func TestSummaries(t *testing.T) {
 	at(13, 0)
 	isDown = false
 	restart(stored)
-	at(14, 1, "to it Sluice stopped 7 of 7 messages", "Phishing, fraud: 7", "Quarantined: 7", "One of your mail servers", "!inner.test", "!directory", "!href")
+	at(14, 1, "to it Sluice stopped 7 of 7 messages", "Phishing, fraud: 7", "Quarantined: 7", "One of your mail servers", "!inner.test", "!directory", "!href", "!Malware")
 	at(15, 0)
 	since = monday.Add(day)
 	at(7*24+14, 2, "no incoming", "too low")

@@ -25,7 +25,7 @@ func (s *Site) Zone(tenant string) *time.Location {
 func (s *Site) SummaryReaders() (all []summary.Reader) {
 	host := s.State().Setup.Hostname
 	if s.conf().Console.Summary {
-		all = append(all, summary.Reader{Tenant: stats.All, Title: host, To: s.Operators, Zone: s.Zone(""), URL: s.URL()})
+		all = append(all, summary.Reader{Tenant: stats.All, Title: host, To: s.Operators, Zone: s.Zone(""), URL: s.URL(), HasScanner: s.HasVirusScanner()})
 	}
 	for r := range s.book.All(backend.SummaryKind) {
 		t, exists := s.Tenant(strings.TrimPrefix(r.Owner, policy.TenantOwner))
@@ -33,7 +33,7 @@ func (s *Site) SummaryReaders() (all []summary.Reader) {
 			continue
 		}
 		to := func() []string { return s.listAdmins(t) }
-		all = append(all, summary.Reader{Tenant: t.Name, Title: cmp.Or(t.Title, t.Name, host), To: to, Zone: s.Zone(t.Name), URL: s.URL()})
+		all = append(all, summary.Reader{Tenant: t.Name, Title: cmp.Or(t.Title, t.Name, host), To: to, Zone: s.Zone(t.Name), URL: s.URL(), HasScanner: s.HasVirusScanner()})
 	}
 	return all
 }
