@@ -44,7 +44,7 @@ func TestPagesAnswer(t *testing.T) {
 		{"overview", "/usage", "Download as CSV", [4]int{303, 404, 200, 200}},
 		{"learning", "/learning", "up to 4 GiB", [4]int{303, 404, 200, 200}},
 		{"reportdetails", "/reports/anns", "offers@prize-centre.test", [4]int{303, 200, 200, 200}},
-		{"report", "/reports", "This is not spam", [4]int{303, 200, 200, 200}},
+		{"report", "/reports", "Not spam", [4]int{303, 200, 200, 200}},
 		{"tenants", "/tenants", "school.test", [4]int{303, 404, 404, 200}},
 		{"tenant", "/tenants/school", "is in the configuration file", [4]int{303, 404, 404, 200}},
 		{"domain", "/domains/school.test", "DNS records", [4]int{303, 404, 200, 200}},

@@ -134,6 +134,17 @@ func (s *stepper) appendSteps(steps []retries.Step, o *Outcome, i id) []retries.
 	return steps
 }
 
+// listSteps returns Outcome.Steps. Only these can be Apart: it changes no count, and pods of 0.8.0 do not know it.
+func (s *stepper) listSteps(o *Outcome, i id) []retries.Step {
+	steps := s.appendSteps(nil, o, i)
+	for n, to := range o.To {
+		if steps[n].State == retries.Beside && endings[cmp.Or(to.Verdict, o.Verdict)] == Waiting {
+			steps[n].State = retries.Apart
+		}
+	}
+	return steps
+}
+
 // appendAddress appends an address in a form that is the same for held mail, which is never hashed, and other mail.
 func (s *stepper) appendAddress(b []byte, o *Outcome, address string) []byte {
 	if len(s.hashes) > 0 {

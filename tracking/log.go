@@ -236,7 +236,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	result.Mail, result.Next = found.mail, found.next()
 	if result.countOnce(steps); q.Attempts {
 		for i := range result.Mail {
-			result.Mail[i].Steps = m.stepper.appendSteps(nil, &result.Mail[i], found.positions[i].id)
+			result.Mail[i].Steps = m.stepper.listSteps(&result.Mail[i], found.positions[i].id)
 		}
 		// Pods of earlier versions ignore Envelopes.
 		result.Mail = slices.DeleteFunc(result.Mail, func(o Outcome) bool { return !m.hasEnvelope(o.Steps) })

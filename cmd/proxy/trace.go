@@ -172,7 +172,7 @@ func none(found int) error {
 
 func (m *tracedMail) verdict() string {
 	if m.Would != "" {
-		return m.Verdict + " (would be " + m.Would + ")"
+		return m.Verdict + " (would be " + strings.ToLower(language.Staff.Text(language.Capitalise(m.Would))) + ")"
 	}
 	return m.Verdict
 }

@@ -17,8 +17,11 @@ type course struct {
 	all []attempt         // the first one first
 	row *tracking.Outcome // the attempt that has taken the place of the story's; nil: none
 	// later has, by address, the last attempt for each recipient for whom one has followed.
-	later map[string]*tracking.Outcome
+	later map[string]lastAttempt
 }
+
+// A lastAttempt is a recipient's last one, with the part of it that is about that recipient.
+type lastAttempt struct{ whole, part *tracking.Outcome }
 
 // An attempt is one line of a course.
 type attempt struct {
@@ -65,16 +68,20 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 		return k
 	}
 	places := retries.Fold(stepsOf(mail), 0)
-	last := map[uint64]*tracking.Outcome{} // by envelope
+	last := map[uint64]lastAttempt{} // by envelope
+	messages := map[int]bool{places[own].Message: true}
 	for i, p := range slices.Backward(places) {
-		if p.Message != places[own].Message {
+		if !messages[p.Message] {
 			continue
+		}
+		for _, sequel := range p.Sequels {
+			messages[places[sequel].Message] = true
 		}
 		a := attempt{tableRow: &tableRow{Message: MessageOf(&mail[i])}}
 		for n, s := range mail[i].Steps {
-			a.isOpen = a.isOpen || s.State.IsOpen() && !p.Followed[n]
+			a.isOpen = a.isOpen || s.State.IsOpen() && s.State != retries.Apart && !p.Followed[n]
 			if s.State != retries.Futile {
-				last[s.Envelope] = &mail[i]
+				last[s.Envelope] = lastAttempt{&mail[i], a.To[n].part}
 			}
 		}
 		a.IsAlike = len(k.all) > 0 && k.all[len(k.all)-1].Reason == a.Reason
@@ -83,7 +90,7 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 	if row := places[own].Row; row >= 0 && row != own {
 		k.row = &mail[row]
 	}
-	k.later = map[string]*tracking.Outcome{}
+	k.later = map[string]lastAttempt{}
 	for n, s := range mail[own].Steps {
 		if places[own].Followed[n] {
 			k.later[mail[own].To[n].Address] = last[s.Envelope]
@@ -95,7 +102,7 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 // narrowTo returns the course for some recipients. It has a row only if an attempt has followed for each of them.
 func (k course) narrowTo(recipients []tracking.Recipient) course {
 	for _, to := range recipients {
-		if k.row = k.later[to.Address]; k.row == nil {
+		if k.row = k.later[to.Address].whole; k.row == nil {
 			break
 		}
 	}

@@ -41,7 +41,15 @@ func (s *story) HasEnding(e tracking.Ending) bool {
 	if parts := s.TellParts(); parts != nil {
 		return slices.ContainsFunc(parts, func(part *story) bool { return part.HasEnding(e) })
 	}
-	return s.Ending == e && s.RetryPath() == ""
+	return findToldEnding(s.Outcome) == e && s.RetryPath() == ""
+}
+
+// findToldEnding returns the ending of a part as its sender knows it. A refusal is not told while all have to come again.
+func findToldEnding(o *tracking.Outcome) tracking.Ending {
+	if o.Ending() == tracking.Refused && o.Code/100 == 4 && len(o.To) > 0 && o.To[0].Code/100 == 2 {
+		return tracking.Waiting
+	}
+	return o.Ending()
 }
 
 // Results returns a row for each of Parts, or else the row itself.

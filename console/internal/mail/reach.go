@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"sluice/console/internal/web"
-	"sluice/internal/ui/remedy"
 	"sluice/settings"
 	"sluice/tracking"
 )
@@ -28,10 +27,15 @@ func (v *view) NameReach(p *panel) string {
 	return v.Language().Text("For everybody at {1}", web.NameFirst(web.Union(names, nil)))
 }
 
-// widenAllows is widenBlocks for allow entries. It leaves out those that a narrower block would outrank for all recipients.
-func (c *Pages) widenAllows(p *web.Person, allows []Remedy, reach string, o *tracking.Outcome) []Remedy {
+// widenAllows is widenBlocks for allow entries. It returns none if a narrower block would outrank them for any
+// recipient, and like proposeEntries what to say if there is none.
+func (c *Pages) widenAllows(p *web.Person, allows []Remedy, reach string, o *tracking.Outcome) (_ []Remedy, none error) {
 	wide, _ := c.widenBlocks(p, allows, reach)
-	return slices.DeleteFunc(wide, func(r Remedy) bool {
-		return !slices.ContainsFunc(c.site.Adviser().Cases(o), func(one remedy.Case) bool { return one.WouldAllow(r.Owner, r.Entry) })
-	})
+	for _, one := range c.site.Adviser().Cases(o) {
+		isSeen := c.rights.Over(p, one.Mailbox) != web.Nobody // an alias may lead to another tenant
+		if isSeen && !slices.ContainsFunc(wide, func(r Remedy) bool { return one.WouldAllow(r.Owner, r.Entry) }) {
+			return nil, web.Conflict("", errNoAllowEntry.Text+" The sender is blocked for "+web.Plain(one.Mailbox)+".")
+		}
+	}
+	return wide, errNoAllowEntry
 }

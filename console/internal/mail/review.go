@@ -160,8 +160,8 @@ func (c *Pages) chooseReview(q *web.Call, in reviewRequest) (func(*tableRow, *re
 // not count, they are for their domains.
 func (c *Pages) chooseEntries(p *web.Person, in reviewRequest, row *tableRow) ([]Remedy, error) {
 	all, none := c.proposeEntries(p, in.Do, row, in.MailingList)
-	if in.Do == settings.Allow && in.Reach != "" {
-		all = c.widenAllows(p, all, in.Reach, row.outcome)
+	if in.Do == settings.Allow && in.Reach != "" && len(all) > 0 {
+		all, none = c.widenAllows(p, all, in.Reach, row.outcome)
 	}
 	if in.Domain {
 		all = slices.DeleteFunc(all, func(r Remedy) bool { return web.IsMailbox(r.Owner) })

@@ -9,6 +9,7 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/filter/tally"
 	"sluice/internal/parse/banlist"
+	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -92,13 +93,13 @@ func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) *story {
 		s.Lines = append(s.Lines, line{Item: tally.Item{Counted: rest.Points(), Why: "The rest: the points differ between its recipients, or not all were recorded."}})
 	}
 	slices.SortStableFunc(s.Findings, func(a, b finding) int { return cmp.Compare(b.Score, a.Score) })
-	if !o.IsOutgoing() {
-		s.Answer = c.AnswerFor(o, s.isMistake())
-	}
-	s.Causes, s.Report = c.reports.ShowCauses(q, o), c.offerReport(q, o)
-	if !q.JSON {
+	if !q.JSON || s.HasEnding(tracking.Waiting) || s.HasEnding(tracking.Held) { // programs need it only for the answer
 		s.course = c.findCourse(q, o)
 	}
+	if !o.IsOutgoing() {
+		s.Answer = c.answerIn(language.English, o, s.course, s.isMistake())
+	}
+	s.Causes, s.Report = c.reports.ShowCauses(q, o), c.offerReport(q, o)
 	return s
 }
 

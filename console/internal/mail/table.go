@@ -291,18 +291,14 @@ func (c *Pages) saveTable(q *web.Call, t *table) web.Download {
 		lines[0] = append(lines[0], "same", "ticked", "doubt")
 	}
 	for _, r := range t.Rows {
-		var to []string
-		for _, one := range r.To {
-			to = append(to, one.Address)
-		}
 		review := ""
 		if c.addJudgement(q.Who, r); r.Judged != nil {
 			review = r.Judged.Word
 		}
 		line := []string{r.Time.In(now.Location()).Format(time.RFC3339), strconv.FormatFloat(r.Score, 'f', -1, 64)}
 		for _, text := range []string{
-			language.Staff.Text(r.Word()), strconv.FormatBool(r.Would != ""), r.Subject, r.Sender(), r.From, strings.Join(to, " "),
-			r.explain(language.Staff), r.Rule, review, r.Tenant, r.ID,
+			language.Staff.Text(r.Word()), strconv.FormatBool(r.Would != ""), r.Subject, r.Sender(), r.From, r.joinRecipients(),
+			r.explainParts(language.Staff, (*tableRow).joinRecipients), r.Rule, review, r.Tenant, r.ID,
 		} {
 			line = append(line, web.EscapeCell(text))
 		}

@@ -217,16 +217,31 @@ func (r *tableRow) explain(l *language.Language) string {
 	return l.Join(all...)
 }
 
-// Explain is explain in the page's language. If the recipients fared differently, it says who did not simply get the message.
-func (v *view) Explain(r *tableRow) string {
-	l := v.Language()
+// Explain is explainParts for a page.
+func (v *view) Explain(r *tableRow) string { return r.explainParts(v.Language(), v.WhomCell) }
+
+// explainParts is explain. If the recipients fared differently, it says who did not simply get the message.
+func (r *tableRow) explainParts(l *language.Language, whom func(*tableRow) string) string {
 	var all []string
 	for _, part := range r.Results() {
 		if part != r && part.Shown() != tracking.Delivered {
-			all = append(all, l.Text("{1} for {2}", l.Text(part.Word()), v.WhomCell(part))+":", part.explain(l))
+			word := l.Text(part.Word())
+			if part.Would != "" {
+				word += "*"
+			}
+			all = append(all, l.Text("{1} for {2}", word, whom(part))+":", part.explain(l))
 		}
 	}
 	return cmp.Or(l.Join(all...), r.explain(l))
+}
+
+// joinRecipients returns all addresses, for a file.
+func (r *tableRow) joinRecipients() string {
+	var all []string
+	for _, to := range r.To {
+		all = append(all, to.Address)
+	}
+	return strings.Join(all, " ")
 }
 
 // WhyCell is Explain for a cell, where the whole warning would leave no room for the reason.

@@ -24,6 +24,8 @@ func because(o *tracking.Outcome) string {
 		if !o.Tagged {
 			return ""
 		}
+		parts := o.Split() // the transaction's rule may be that of a recipient without a tag
+		o = parts[max(0, slices.IndexFunc(parts, func(part *tracking.Outcome) bool { return part.Tagged }))]
 	case "refused_by_server":
 		return "the mail server did not accept it"
 	case "deferred_by_server":
@@ -82,7 +84,7 @@ func (s *story) Then() string {
 	if s.Verdict == spooled {
 		return "It was stored here, to be delivered as soon as the mail server takes it."
 	}
-	switch s.Ending {
+	switch findToldEnding(s.Outcome) {
 	case tracking.Delivered, tracking.Marked:
 		return "The mail server has accepted it. If it is not in the inbox, look in the spam folder."
 	case tracking.Held:
@@ -101,36 +103,42 @@ func (s *story) Then() string {
 
 // AnswerFor returns a text that staff can send to the sender. remedied: staff can allow the sender.
 func (c *Pages) AnswerFor(o *tracking.Outcome, remedied bool) string {
-	return c.answerIn(language.English, o, remedied)
+	return c.answerIn(language.English, o, course{}, remedied)
 }
 
-func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, remedied bool) string {
+func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, k course, remedied bool) string {
 	var texts []string
 	whom := map[string][]string{} // by text
-	for _, part := range o.Split() {
-		text := c.answerPart(l, part, remedied && len(c.listAllowable(part)) > 0)
+	byPart := map[*tracking.Outcome]string{}
+	when := web.DateWithZone(l, o.Time.In(cmp.Or(c.setup.Tenant(o.Tenant).Zone, time.UTC)))
+	for n, to := range MessageOf(o).To {
+		part := to.part
+		// The vault's failed attempts are not the sender's concern.
+		if last := k.later[o.To[n].Address].part; last != nil && (last.Arrival() == "" || last.Ending() == tracking.Delivered) {
+			part = last
+		}
+		if byPart[part] == "" {
+			byPart[part] = answerPart(l, part, when, remedied && len(c.listAllowable(part)) > 0)
+		}
+		text := byPart[part]
 		if whom[text] == nil {
 			texts = append(texts, text)
 		}
-		for _, to := range MessageOf(part).To {
-			whom[text] = append(whom[text], to.Address)
-		}
+		whom[text] = append(whom[text], to.Address)
 	}
 	if len(texts) > 1 {
 		for i, text := range texts {
 			texts[i] = l.Text("To {1}", strings.Join(whom[text], ", ")) + "\n" + language.Capitalise(text)
 		}
 	}
-	text := strings.Join(texts, "\n\n")
+	text := cmp.Or(strings.Join(texts, "\n\n"), answerPart(l, o, when, false)) // it may have no recipient
 	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.setup.BrandOf(policy.TenantOwner+o.Tenant).Name, c.nameOrganisation(o))
 }
 
 // answerPart returns what the answer says about recipients who fared alike.
-func (c *Pages) answerPart(l *language.Language, o *tracking.Outcome, remedied bool) string {
-	t := c.setup.Tenant(o.Tenant)
-	when := web.DateWithZone(l, o.Time.In(cmp.Or(t.Zone, time.UTC)))
+func answerPart(l *language.Language, o *tracking.Outcome, when string, remedied bool) string {
 	var text string
-	switch end := o.Ending(); {
+	switch end := findToldEnding(o); {
 	case end == tracking.Delivered || end == tracking.Marked:
 		text = l.Text("your message of {1}, has arrived at our mail server.", when)
 	case o.Verdict == spooled:
@@ -228,5 +236,5 @@ type answerText struct {
 // AnswerTo returns the answer to a story's sender, in the language that the reader has chosen for it.
 func (v *view) AnswerTo(s *story) answerText {
 	l := v.answerLanguage()
-	return answerText{l.Code, l.Text("Your message"), v.pages.answerIn(l, s.Outcome, s.isMistake()), v.LinkLanguages("answer", l)}
+	return answerText{l.Code, l.Text("Your message"), v.pages.answerIn(l, s.Outcome, s.course, s.isMistake()), v.LinkLanguages("answer", l)}
 }

@@ -47,10 +47,11 @@ const (
 	Retried       // the sender comes again
 	Stored        // the vault has the message
 	Futile        // a release has failed, which changes nothing
+	Apart         // the sender comes again, but that is a message of another tenant
 )
 
 // IsOpen reports whether a later attempt is to be expected.
-func (s State) IsOpen() bool { return s == Retried || s == Stored }
+func (s State) IsOpen() bool { return s == Retried || s == Stored || s == Apart }
 
 // A Place is where an attempt belongs. Its numbers are indexes of attempts.
 type Place struct {
@@ -59,6 +60,8 @@ type Place struct {
 	Row int
 	// Followed says for each step whether a later attempt has the last word for that recipient.
 	Followed []bool
+	// Sequels are the attempts that have followed its steps that are Apart.
+	Sequels []int
 }
 
 const (
@@ -91,7 +94,7 @@ func Fold(all [][]Step, listed int) []Place {
 	var order []int
 	arrivals, again := map[uint64]int{}, map[uint32]bool{}
 	for i, steps := range all {
-		f.places[i] = Place{i, i, make([]bool, len(steps))}
+		f.places[i] = Place{Message: i, Row: i, Followed: make([]bool, len(steps))}
 		if len(steps) == 0 {
 			continue
 		}
@@ -133,8 +136,13 @@ func (f *folder) follow(p place) {
 			continue
 		}
 		f.waiting[c] = slices.DeleteFunc(f.waiting[c], func(earlier place) bool {
-			followed := &f.places[earlier.attempt].Followed[earlier.step]
-			if !*followed && f.all[earlier.attempt][earlier.step].isFollowedBy(b) {
+			a, at := &f.all[earlier.attempt][earlier.step], &f.places[earlier.attempt]
+			followed := &at.Followed[earlier.step]
+			switch {
+			case *followed || !a.isFollowedBy(b):
+			case a.State == Apart:
+				*followed, at.Sequels = true, append(at.Sequels, p.attempt)
+			default:
 				*followed, f.next[earlier.attempt] = true, p.attempt
 				f.join(earlier.attempt, p.attempt)
 			}
@@ -152,6 +160,8 @@ func (f *folder) wait(p place, again bool) {
 	switch a := &f.all[p.attempt][p.step]; {
 	case a.State == Stored:
 		add(clue{envelope: a.Envelope, arrival: cmp.Or(a.Arrival, a.ID)})
+	case a.State == Apart:
+		add(clue{envelope: a.Envelope})
 	case a.State == Retried && a.Hold != 0:
 		add(clue{envelope: a.Envelope, hold: a.Hold})
 		if a.Content != 0 {
@@ -170,7 +180,7 @@ func (a *Step) isFollowedBy(b *Step) bool {
 		return true
 	case a.State == Final && !(b.Again && a.Shown == b.Shown):
 		return false
-	case a.Content != 0 || a.Hold != 0:
+	case a.State != Apart && (a.Content != 0 || a.Hold != 0):
 		return a.Net == b.Net || a.SPF == b.SPF || a.SPF == Unknown || b.SPF == Unknown
 	}
 	return b.At-a.At <= Pause.Milliseconds() && (a.Net == b.Net || b.SPF == Named && a.SPF != Unnamed || b.Signed && a.SPF == b.SPF)
@@ -218,12 +228,15 @@ func (f *folder) chooseRows(order []int, listed int) {
 }
 
 // isOver reports whether later attempts have taken the place of all that an attempt is listed for.
-func (f *folder) isOver(i int) bool {
-	followed := f.places[i].Followed
+func (f *folder) isOver(i int) (is bool) {
 	for n, s := range f.all[i] {
-		if !followed[n] && s.State != Beside {
+		switch {
+		case s.State == Beside, s.State == Apart:
+		case f.places[i].Followed[n]:
+			is = true
+		default:
 			return false
 		}
 	}
-	return slices.Contains(followed, true)
+	return is
 }

@@ -54,6 +54,8 @@ func (a Adviser) Entries(o *tracking.Outcome, isStaff bool) []string {
 func needsNetwork(o *tracking.Outcome) bool {
 	would, _ := o.Would()
 	switch {
+	case o.Size == 0 && (o.Rule == "" || catalog.Find(o.Rule).IsFixed()): // no entry helps these recipients
+		return false
 	case o.Size == 0: // its From may turn out to be forged
 		return o.Ending() == tracking.Refused && o.Rule != policy.RuleBlock
 	case o.Auth == tracking.Auth{}:
@@ -115,9 +117,11 @@ func (a Adviser) Cases(o *tracking.Outcome) (all []Case) {
 	return all
 }
 
-// ListStopped returns the Cases of the recipients for whom a message IsStopped.
+// ListStopped returns the Cases of the recipients for whom a message IsStopped, except those who only wait for their turn.
 func (a Adviser) ListStopped(o *tracking.Outcome) []Case {
-	return slices.DeleteFunc(a.Cases(o), func(c Case) bool { return !IsStopped(c.outcome) })
+	return slices.DeleteFunc(a.Cases(o), func(c Case) bool {
+		return !IsStopped(c.outcome) || c.outcome.Rule == "smtp.separate" || c.outcome.Rule == "smtp.split"
+	})
 }
 
 // Helps reports whether an entry in a mailbox's allow list lets mail through that only its points have stopped.
