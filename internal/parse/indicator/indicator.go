@@ -33,38 +33,65 @@ type List struct {
 var (
 	label     = regexp.MustCompile(`(?i)(^|\s)((file|sha-?(1|256|512)|md5|hash|url|link|domain|host|ip)(\s*[:=]\s*|\s+))+`)
 	maskedDot = regexp.MustCompile(`(?i) ?[\[({] ?(\.|dot) ?[\])}] ?`)
+	bullet    = regexp.MustCompile(`(^|\s)([-*+–—]|\d\d?[.)])\s|[•◦▪●]|(^|\s)·`)
+	listItem  = regexp.MustCompile(`[,;|]*[^,;|]+`)
 	// hashSizes are those of MD5, SHA-1, SHA-256, SHA-384 and SHA-512, in bytes.
 	hashSizes = []int{16, 20, 32, 48, 64}
 )
 
-// Read returns what a text names. ok is false if it has anything else but labels, so that no part is silently left out.
+// Read returns what a text names. ok is false if it has anything else but labels and bullets, so that no part is silently left out.
 func Read(text string) (l List, ok bool) {
 	if len(text) > longestText {
 		return l, false
 	}
 	text = textfile.Clean(strings.Join(strings.Fields(text), " "))
-	bare := label.ReplaceAllString(maskedDot.ReplaceAllString(text, "."), " ")
+	bare := maskedDot.ReplaceAllString(text, ".")
+	bare = label.ReplaceAllString(bullet.ReplaceAllString(bare, " "), " ")
 	l.IsPlain = bare == text
-	words := strings.Fields(bare)
+	words := splitList(bare)
 	if len(words) == 0 || len(words) > Most {
 		return List{}, false
 	}
 	for _, word := range words {
-		word = strings.Trim(word, "\"'`“”„<>(),;.")
-		if hash, err := hex.DecodeString(word); err == nil && slices.Contains(hashSizes, len(hash)) {
-			l.Hashes, l.IsPlain = append(l.Hashes, hash), false
-			continue
-		}
-		host, _, err := banlist.SplitLink(word)
-		if err != nil || !isHost(host) {
+		if !l.add(word) {
 			return List{}, false
 		}
-		if link, err := pastedlink.Read(word); err == nil && link.Host != "" {
-			host = link.Host
-		}
-		l.Hosts, l.IsPlain = append(l.Hosts, host), l.IsPlain && !strings.Contains(word, "/")
 	}
 	return l, true
+}
+
+// splitList returns the words of a text. A link can have commas and the like itself, so they end a word only before
+// another link or hash.
+func splitList(text string) (words []string) {
+	for field := range strings.FieldsSeq(text) {
+		for i, piece := range listItem.FindAllString(field, -1) {
+			next := strings.TrimSpace(label.ReplaceAllString(strings.TrimLeft(piece, ",;|"), ""))
+			if i == 0 || new(List).add(next) {
+				words = append(words, next)
+			} else {
+				words[len(words)-1] += piece
+			}
+		}
+	}
+	return words
+}
+
+// add adds a link or a hash, and reports whether the word is one.
+func (l *List) add(word string) bool {
+	word = strings.Trim(word, "\"'`“”„<>(),;.")
+	if hash, err := hex.DecodeString(word); err == nil && slices.Contains(hashSizes, len(hash)) {
+		l.Hashes, l.IsPlain = append(l.Hashes, hash), false
+		return true
+	}
+	host, _, err := banlist.SplitLink(word)
+	if err != nil || !isHost(host) {
+		return false
+	}
+	if link, err := pastedlink.Read(word); err == nil && link.Host != "" {
+		host = link.Host
+	}
+	l.Hosts, l.IsPlain = append(l.Hosts, host), l.IsPlain && !strings.Contains(word, "/")
+	return true
 }
 
 // isHost tells a host from a name such as invoice.pdf, by its ending. RFC 2606 and RFC 6762 have those that no registry has.
