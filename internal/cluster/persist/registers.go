@@ -39,7 +39,7 @@ type Write = struct {
 	Life  time.Duration
 }
 
-// A Config is what Registers need. All fields but View, Now and the last two are required.
+// A Config is what Registers need. All fields but View, Now and the last three are required.
 type Config struct {
 	Stores store.Set // at least one
 	Keys   seal.Keys
@@ -52,6 +52,8 @@ type Config struct {
 	// Seed has the keys with which values are hashed. It is stored beside them, and never in a
 	// register, so that they are still of use when the secret has changed.
 	Seed []byte
+	// KeepsSeed stores it even if no value is written, as other stored data is hashed with it too.
+	KeepsSeed bool
 	// Seeds is called with the seeds that stored values may have, the latest first, whenever they change.
 	Seeds func(seeds [][]byte)
 }
@@ -257,6 +259,9 @@ func (r *Registers) Flush(ctx context.Context) error { return r.flush(ctx) }
 
 // flush writes what SaveLater has queued. What no store takes stays queued.
 func (r *Registers) flush(ctx context.Context) error {
+	if r.config.KeepsSeed && isClosed(r.tried) { // a start must not wait for it
+		r.queue(r.appendSeed(nil, time.Now()))
+	}
 	var records []record
 	r.mu.Lock()
 	for id := range r.queued {

@@ -28,8 +28,8 @@ type Target struct {
 }
 
 // NewTarget returns what sketches have of links to some hosts, and of files with some hashes. Stored sketches outlast a
-// change of the secret, so it takes the seeds of all secrets that are accepted.
-func NewTarget(seeds [][32]byte, known *sites.List, hosts []string, hashes [][]byte) (t Target, _ error) {
+// change of the secret, so it takes the seeds of earlier secrets too.
+func NewTarget(seeds []fingerprint.Seed, known *sites.List, hosts []string, hashes [][]byte) (t Target, _ error) {
 	for _, host := range hosts {
 		domain := host
 		if !dnsname.IsIP(host) {
@@ -50,7 +50,7 @@ func NewTarget(seeds [][32]byte, known *sites.List, hosts []string, hashes [][]b
 		}
 	}
 	for _, seed := range seeds {
-		if err := t.add(fingerprint.Seed(seed[:]), t.Domains, sums); err != nil {
+		if err := t.add(seed, t.Domains, sums); err != nil {
 			return t, err
 		}
 	}

@@ -26,8 +26,8 @@ func (m mixed) Call(ctx context.Context, kind byte, body []byte, _ ...string) it
 
 func TestTargetHasTheHashesOfEarlierSecrets(t *testing.T) {
 	hosts, hashes := []string{"www.evil.test"}, [][]byte{make([]byte, 32)}
-	old, _ := NewTarget([][32]byte{{1}}, sites.Default(), hosts, hashes)
-	both, err := NewTarget([][32]byte{{2}, {1}}, sites.Default(), hosts, hashes)
+	old, _ := NewTarget([]fingerprint.Seed{{1}}, sites.Default(), hosts, hashes)
+	both, err := NewTarget([]fingerprint.Seed{{2}, {1}}, sites.Default(), hosts, hashes)
 	if err != nil || !overlap(old.Links, both.Links) || !overlap(old.Files, both.Files) || len(both.Domains) != 1 {
 		t.Errorf("got %+v, %v", both, err)
 	}

@@ -39,6 +39,7 @@ type keeper struct {
 	deadline  atomic.Pointer[time.Time]
 	inherited atomic.Bool          // other pods, Redis or the older process have remembered for this one
 	accept    func([]reports.Keys) // gets the keys of stored reports; nil without fingerprints
+	stored    atomic.Pointer[[]reports.Keys]
 	pod       *pod
 	log       *slog.Logger
 }
@@ -55,7 +56,7 @@ func openKeeper(conf site.Config, stores *storage, pod *pod, began time.Time, ta
 	k.registers = persist.NewRegisters(persist.Config{
 		Stores: stores.Set, Keys: stores.keys, Memory: pod.Peer, View: pod.view, Log: log, Now: stores.clock.Earliest,
 		Kinds: append([]byte{numbering.SummaryRegister}, kinds...), // summaries stay in the tables too, where 0.5.0 has them
-		Seed:  seed, Seeds: func(stored [][]byte) { k.acceptSeeds(stored, own) },
+		Seed:  seed, KeepsSeed: conf.Reports.Keep > 0, Seeds: func(stored [][]byte) { k.acceptSeeds(stored, own) },
 	})
 	if conf.Cluster.Redis == "" {
 		k.tables = &persist.Tables{
@@ -75,9 +76,18 @@ func (k *keeper) acceptSeeds(stored [][]byte, own []reports.Keys) {
 			all = append(all, keys)
 		}
 	}
+	k.stored.Store(&all)
 	if k.accept != nil {
 		k.accept(append(all, own...))
 	}
+}
+
+// listStoredKeys returns the keys that the stores have, also of secrets that are gone.
+func (k *keeper) listStoredKeys() []reports.Keys {
+	if k == nil || k.stored.Load() == nil {
+		return nil
+	}
+	return *k.stored.Load()
 }
 
 // run restores what the stores have, keeps them up to date until ctx ends, and then a last time.

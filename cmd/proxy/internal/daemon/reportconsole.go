@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"sluice/console"
 	"sluice/filter/sites"
+	"sluice/fingerprint"
 	"sluice/internal/filter/origin"
 	"sluice/internal/filter/reported"
 	"sluice/internal/ui/backend"
@@ -108,7 +110,7 @@ func (rp *reporting) consoleDesk(origins *origin.Memory) *backend.ReportDesk {
 		},
 		FindCopies: origins.FindCopies,
 		NewTarget: func(hosts []string, hashes [][]byte) (origin.Target, error) {
-			return origin.NewTarget(rp.pod.Keys(seedPurpose), cmp.Or(rp.site.Config().KnownSites, sites.Default()), hosts, hashes)
+			return origin.NewTarget(rp.listSeeds(), cmp.Or(rp.site.Config().KnownSites, sites.Default()), hosts, hashes)
 		},
 		FindOrigin: func(ctx context.Context, message, report string) (o origin.Origin, err error) {
 			if o, err = origins.Find(ctx, message); len(o.Sketch) > 0 {
@@ -122,6 +124,16 @@ func (rp *reporting) consoleDesk(origins *origin.Memory) *backend.ReportDesk {
 			return o, err
 		},
 	}
+}
+
+// listSeeds returns the seeds that remembered and stored sketches may have.
+func (rp *reporting) listSeeds() (seeds []fingerprint.Seed) {
+	for _, keys := range slices.Concat(rp.pod.reportKeys(), rp.keeper.listStoredKeys()) {
+		if !slices.Contains(seeds, keys.Seed) {
+			seeds = append(seeds, keys.Seed)
+		}
+	}
+	return seeds
 }
 
 func (rp *reporting) undoReports(ctx context.Context, ids ...string) error {
