@@ -316,10 +316,7 @@ func (c *Pages) saveTable(q *web.Call, t *table) web.Download {
 
 // IsUnsearched reports whether the text has a link or a hash that cannot be searched for.
 func (t *table) IsUnsearched() bool {
-	if t.Mail == nil {
-		return false
-	}
-	w := cmp.Or(t.Mail.Copies, t.Mail.searched)
+	w := t.Wave()
 	return w != nil && w.Target != nil && w.Target.Unsearched != nil
 }
 

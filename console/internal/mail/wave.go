@@ -67,6 +67,7 @@ type wave struct {
 func (w *wave) IsOfCopies() bool { return w.field == copiesField }
 
 var (
+	errStaffSearch  = &web.Failure{Status: http.StatusForbidden, Text: "Only administrators and the helpdesk can use this search."}
 	errNoSource     = &web.Failure{Status: http.StatusNotFound, Text: "No message has this number. It may be older than the history.", Field: copiesField}
 	errNoCopies     = &web.Failure{Status: http.StatusConflict, Text: "Only an incoming message that has arrived whole has copies to find."}
 	errNoSketch     = &web.Failure{Status: http.StatusGone, Text: "The fingerprint of this message is no longer kept. Search for its sender or subject instead."}
@@ -91,7 +92,7 @@ func (c *Pages) findWave(q *web.Call, query tracking.Query, place wavePlace, fie
 	named := listWaveFields(fields)
 	switch {
 	case q.Who.Highest() < web.Helpdesk:
-		return nil, web.ErrForbidden
+		return nil, errStaffSearch
 	case c.site.ReportDesk() == nil:
 		return nil, reports.ErrNoReports
 	case fields.Get("q")+fields.Get("near") != "", len(named) > 1:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/parse/indicator"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
@@ -60,13 +61,26 @@ func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPag
 	if err != nil || !named.IsPlain || len(found.Copies.All) > 0 {
 		return found, err
 	}
-	page.searched = found.Copies
 	for _, p := range found.Pods {
 		if !slices.Contains(page.Pods, p) {
 			page.Pods = append(page.Pods, p)
 		}
 	}
+	if len(named.Hosts) > 1 || !found.Copies.Comparable { // the history's "Nothing found" would claim too much
+		found.Pods = page.Pods
+		return found, nil
+	}
+	page.searched = found.Copies
 	return page, nil
+}
+
+// ListSenders returns the domains in the text of a search for links. A warning writes those of senders in the same way.
+func (w *wave) ListSenders() []string {
+	named, _ := indicator.Read(w.Of)
+	if named.IsPlain && len(named.Hosts) == 1 { // the search field tries that as a sender first
+		return nil
+	}
+	return slices.DeleteFunc(web.Union(named.Hosts, nil), dnsname.IsIP)
 }
 
 // limitToHistory narrows the time that a wave claims to have searched to that of which rows can be found.
@@ -89,6 +103,9 @@ func (v *view) KeepsSubjects() bool { return v.pages.keepsSubjects() }
 
 // describe says in sentences what was searched, and what not.
 func (p *MailPage) describe(l *language.Language, zone *time.Location) string {
+	if p.Copies != nil && len(p.Copies.ListSenders()) > 0 {
+		return l.Join(p.Copies.describeTarget(l, zone), l.Text("To find mail from a domain, search by sender."))
+	}
 	if p.Copies != nil {
 		return p.Copies.describeTarget(l, zone)
 	}
@@ -120,14 +137,16 @@ func (w *wave) describeTarget(l *language.Language, zone *time.Location) string 
 	}
 	named, _ := indicator.Read(w.Of)
 	if named.Hosts != nil {
-		all = append(all, l.Text("Sluice knows only the domains of about the first four links of a message, and not those of shorteners or hosting sites."))
+		all = append(all, l.Text("Sluice knows only the domains of about the first four links of a message, and not those of shorteners or hosting sites."),
+			l.Text("Remote pictures count as links."))
 	}
 	if named.Hashes != nil {
-		all = append(all, l.Text("Sluice knows only the SHA-256 of the first four attachments, and not that of files in archives or of most pictures."))
+		all = append(all, l.Text("Sluice knows only the SHA-256 of the first four attachments, and not that of files in archives or of most pictures."),
+			l.Text("Inline text or HTML, attached messages and files under 64 bytes are left out too."))
 	}
 	if w.Comparable {
 		period := describePeriod(l, w.Since.In(zone), w.Until.In(zone)) + " (" + zone.String() + ")"
-		all = append(all, l.Text("Only incoming mail {1} was searched.", period))
+		all = append(all, l.Text("Only incoming mail {1} was searched.", period), l.Text("Mail that was deferred, or refused before its content, is left out."))
 	}
 	return l.Join(all...)
 }
