@@ -107,7 +107,8 @@ func (c *traceCommand) Run(a *app) error {
 		return errors.New("the running Sluice cannot search for links or files. It is probably older than this command: upgrade or restart it")
 	}
 	if text+c.Contains != "" && found.Read != "" && !c.JSON {
-		fmt.Fprintln(a.stderr, found.Read)
+		// The API words this for mailbox users.
+		fmt.Fprintln(a.stderr, strings.Replace(found.Read, "Searched for mail with the number ", "Searched for mail with the id ", 1))
 	}
 	if _, isNamed := indicator.Read(text); isNamed && found.Copies == nil && !c.JSON {
 		fmt.Fprintln(a.stderr, "To search links and attachments alone, use --contains.")

@@ -79,7 +79,7 @@ func (j *Job) findWave() (*copies.List, wave, error) {
 	}
 	w := j.sortWave(list)
 	list.PrintScope(j.Out)
-	if list.Err() != nil {
+	if len(list.Silent) > 0 || list.Broken != nil {
 		fmt.Fprintln(j.Out, "The search could not finish, so copies may be missing here.")
 	}
 	if w.print(j.Out); len(w.sought) == 0 {
