@@ -23,7 +23,10 @@ func (r *Resolver) LookupTXT(ctx context.Context, name string) ([]string, error)
 	var texts []string
 	for _, rr := range a.records {
 		text := strings.Join(rr.(*dns.TXT).Txt, "")
-		texts = append(texts, escaped.ReplaceAllStringFunc(text, unescape))
+		if strings.Contains(text, `\`) {
+			text = escaped.ReplaceAllStringFunc(text, unescape)
+		}
+		texts = append(texts, text)
 	}
 	return texts, a.error()
 }

@@ -60,7 +60,10 @@ var via = regexp.MustCompile(`(?i)[ (\[]via .*`)
 // classifyName returns Name and NameKind of traits.Sum.
 func (m *message) classifyName() ([]string, traits.NameKind) {
 	name := m.author
-	at := via.FindIndex(name)
+	var at []int
+	if bytes.Contains(bytes.ToLower(name), []byte("via ")) { // the expression is slow, and few names need it
+		at = via.FindIndex(name)
+	}
 	if at != nil {
 		name = name[:at[0]]
 	}

@@ -78,7 +78,7 @@ var Reports = Table{
 	{Name: "reports.copy", Force: policy.Tag, Class: policy.Sender, Local: true, Reason: copyReported,
 		Text: "The recipient has reported a copy of this message as spam.", Note: "The detail is the report's id."},
 	{Name: "reports.staff", Force: policy.Tag, Class: policy.Sender, Local: true, Reason: staffReported,
-		Text: "Staff have reported a copy of this message as spam.", Note: "The detail is the report's id."},
+		Text: "Staff have reported a copy of this message as spam.", Note: "It also applies to other mail of a reported customer of a service. The detail is the report's id."},
 	{Name: "reports.demoted", Local: true, Reason: demoted,
 		Text: "The sender would be a known one, but its mail was reported. Losing that status never causes a rejection.",
 		Note: "The detail names a rule that would otherwise have counted in the message's favour."},
