@@ -55,9 +55,8 @@ type Sender struct {
 	// Send returns the class of the server's reply.
 	Send func(ctx context.Context, to string, n Notice) int
 	// Keep has the stores keep a change of a register.
-	Keep  func(context.Context, persist.Write)
-	Now   func() time.Time
-	Began time.Time // when this process started
+	Keep func(context.Context, persist.Write)
+	Now  func() time.Time
 
 	last time.Time // the last slot that Round has seen
 }
@@ -70,9 +69,6 @@ type progress struct {
 	Bounced int64 // since when notices are rejected; 0: they are not
 }
 
-// everybody is the reader whose progress holds for all. It has the first start of a version that sends these notices.
-const everybody = ""
-
 // Round sends the notices that are due.
 func (s *Sender) Round(ctx context.Context) {
 	now, pods := s.Now(), shard.Ready(s.Pods.Members())
@@ -81,13 +77,12 @@ func (s *Sender) Round(ctx context.Context) {
 		return
 	}
 	s.last = begin
-	since, err := s.findBeginning(ctx, now)
-	if err != nil || pods.Rank(pods[0], fmt.Sprint("feedback ", begin.Unix()), shard.XXH3) > 0 {
+	if pods.Rank(pods[0], fmt.Sprint("feedback ", begin.Unix()), shard.XXH3) > 0 {
 		return
 	}
 	until, byReader := now.Add(-spread).UnixMicro(), map[string][]item{}
 	for tenant, items := range s.listItems(now.Add(-reach)) {
-		items = slices.DeleteFunc(items, func(i item) bool { return i.time <= since || i.time > until })
+		items = slices.DeleteFunc(items, func(i item) bool { return i.time > until })
 		readers := s.Readers(tenant)
 		for _, to := range readers {
 			byReader[to] = append(byReader[to], items...)
@@ -125,18 +120,6 @@ func (s *Sender) listUnheard(ctx context.Context, readers []string, items []item
 		}
 	}
 	return unheard
-}
-
-// findBeginning returns the time up to which nothing is told, so that an upgrade brings no notice of old things.
-func (s *Sender) findBeginning(ctx context.Context, now time.Time) (int64, error) {
-	p, err := s.read(ctx, everybody)
-	if err != nil || now.UnixMicro() < p.Next {
-		return p.Told, err
-	}
-	if p.Told == 0 {
-		p.Told = s.Began.UnixMicro()
-	}
-	return p.Told, s.write(ctx, everybody, progress{Told: p.Told, Next: now.Add(reach).UnixMicro()}) // before it expires
 }
 
 // tell sends a reader one notice about the items that are new to him and still open.

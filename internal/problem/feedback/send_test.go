@@ -82,7 +82,7 @@ func (w *world) restart() {
 	w.pods = nil
 	for _, members := range [][]string{{"a", "b", "old"}, {"b", "a", "old"}} {
 		w.pods = append(w.pods, &Sender{
-			Source: w.Source, Pods: pod{memory, members}, Keys: seal.New([]byte("secret")), Now: w.clock, Began: w.now, Send: w.send,
+			Source: w.Source, Pods: pod{memory, members}, Keys: seal.New([]byte("secret")), Now: w.clock, Send: w.send,
 			Readers:   func(tenant string) []string { return readers[tenant] },
 			Operators: func() []string { return []string{"ops"} },
 			Keep:      func(_ context.Context, one persist.Write) { w.stored[one.Key] = one.Value },
@@ -162,12 +162,15 @@ func TestBusyHourOnTwoPods(t *testing.T) {
 	}
 }
 
-func TestOnlyOpenRequestsSinceTheUpgradeAreTold(t *testing.T) {
+func TestQuietSiteWritesNothing(t *testing.T) {
 	w := newWorld(t)
-	w.ask("firm", "before")
-	w.pass(time.Second)
-	clear(w.stored)
-	w.restart()
+	if w.pass(retryPause); len(w.stored) > 0 {
+		t.Errorf("%d registers", len(w.stored))
+	}
+}
+
+func TestOnlyOpenRequestsAreTold(t *testing.T) {
+	w := newWorld(t)
 	w.ask("firm", "released")
 	w.ask("firm", "gone")
 	w.pass(retryPause)

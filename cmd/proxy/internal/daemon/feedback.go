@@ -18,7 +18,7 @@ func openFeedback(m *staffMailer, held *quarantine.Desk, mail *tracking.Log, pod
 	here := m.site
 	s := &feedback.Sender{
 		Source: feedback.Source{Book: here.Book(), Reports: pod.reports, TenantOf: here.TenantOf, GetHeld: held.Get, Search: mail.Search},
-		Pods:   pod.Peer, Keys: keys, Readers: here.ListNotified, Operators: here.Operators, Now: time.Now, Began: time.Now(),
+		Pods:   pod.Peer, Keys: keys, Readers: here.ListNotified, Operators: here.Operators, Now: time.Now,
 		Keep: func(ctx context.Context, w persist.Write) { keeper.keep(ctx, numbering.FeedbackRegister, w) },
 		Send: func(ctx context.Context, to string, n feedback.Notice) int {
 			return m.send(ctx, to, "["+here.State().Setup.Hostname+"] "+n.Subject(), []byte(n.Text(here.URL())), nil).Class()
