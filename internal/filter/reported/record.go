@@ -105,7 +105,7 @@ func (r *Record) Reporter() string {
 
 // A recordHead begins the binary form of a Record, big-endian. The campaigns follow, and then the texts, each after its
 // length as a uvarint. Since 0.6.0 Owner and To follow, in the same forms, and since 0.9.0 a byte of
-// laterFlags and CustomerTenant, unless that byte is zero. A later version may append more.
+// laterFlags and CustomerTenant, unless both are empty. A later version may append more.
 type recordHead struct {
 	Time      int64 // microseconds since 1970
 	Role      Role
@@ -150,7 +150,7 @@ func (r *Record) Encode() []byte {
 	}
 	if r.Owner != nil {
 		b = appendText(binary.BigEndian.AppendUint32(b, uint32(*r.Owner)), r.To)
-		if bits := packFlags(r.laterFlags()); bits != 0 {
+		if bits := packFlags(r.laterFlags()); bits != 0 || r.CustomerTenant != "" {
 			b = appendText(append(b, bits), r.CustomerTenant)
 		}
 	}

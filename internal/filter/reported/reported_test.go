@@ -46,6 +46,7 @@ func TestRecordsFitARegisterAndComeBack(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add((&Record{Who: "ann@y.test", Campaigns: []fingerprint.ID{1, 1}, Weighs: true}).Encode())
 	f.Add((&Record{Who: "ann@y.test", Author: "a@x.test", To: "info@y.test", Owner: new(fingerprint.Owner(7))}).Encode())
+	f.Add(append((&Record{Owner: new(fingerprint.Owner(7))}).Encode(), 0, 1, 't')) // a tenant without a flag
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := Parse(b)
 		if err != nil {
