@@ -23,10 +23,7 @@ func (r *Resolver) LookupTXT(ctx context.Context, name string) ([]string, error)
 	var texts []string
 	for _, rr := range a.records {
 		text := strings.Join(rr.(*dns.TXT).Txt, "")
-		if strings.Contains(text, `\`) {
-			text = escaped.ReplaceAllStringFunc(text, unescape)
-		}
-		texts = append(texts, text)
+		texts = append(texts, escaped.ReplaceAllStringFunc(text, unescape))
 	}
 	return texts, a.error()
 }

@@ -15,12 +15,7 @@ func (p *Privacy) maskClient(text string, client netip.AddrPort) string {
 	if p.clientIP == "full" || !client.IsValid() || !strings.ContainsAny(text, "0123456789:") {
 		return text
 	}
-	lower := strings.ToLower(text)
-	isMissing := func(number string) bool { return !strings.Contains(lower, strings.TrimLeft(number, "0")) }
 	for _, numbers := range spellIP(client.Addr().Unmap().WithZone("")) {
-		if slices.ContainsFunc(numbers, isMissing) { // as in most texts
-			continue
-		}
 		for i := 0; i < len(text); i++ {
 			if i > 0 && isDigit(text[i-1]) {
 				continue

@@ -60,10 +60,7 @@ var via = regexp.MustCompile(`(?i)[ (\[]via .*`)
 // classifyName returns Name and NameKind of traits.Sum.
 func (m *message) classifyName() ([]string, traits.NameKind) {
 	name := m.author
-	var at []int
-	if bytes.Contains(bytes.ToLower(name), []byte("via ")) { // the expression is slow, and few names need it
-		at = via.FindIndex(name)
-	}
+	at := via.FindIndex(name)
 	if at != nil {
 		name = name[:at[0]]
 	}
