@@ -16,7 +16,7 @@ import (
 // Relay has the settings for outgoing mail that are the same for all senders.
 type Relay struct {
 	Clients         []RelayClient  `key:"clients" doc:"Mail servers that may send to any domain, at a listener with relay: true. A client must give every proof that its entry names."`
-	Routes          []Route        `key:"routes" doc:"Which way outgoing mail takes. A route with a tenant is only for the mail of that tenant, and wins over one for the same domain without. tls is auto by default if mx is set. Unset: all domains by MX."`
+	Routes          []Route        `key:"routes" doc:"Which way outgoing mail takes. A route with a tenant is only for the mail of that tenant, and wins over one for the same domain without. tls is auto by default if mx is set. The keys recipient, contact, shadow, soft and spool are refused here. Unset: all domains by MX."`
 	PrivateNetworks []netip.Prefix `key:"private_networks" doc:"Private networks to which the DNS of other people's domains may lead. Unset: only public addresses are contacted."`
 	Patience        time.Duration  `key:"patience" default:"10s" min:"1ms" doc:"How long a domain may answer nobody. After that only one transaction waits for it, and others are deferred at once."`
 	Ports           RelayPorts     `key:"ports" doc:"Ports of other people's servers, for tests."`
