@@ -49,13 +49,9 @@ func (t *Tracker) Record(rec *stream.Record) {
 func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 	s.text = s.text[:0]
 	to, findings, excused := s.outcome.To[:0], s.outcome.Findings[:0], s.outcome.Excused[:0]
-	tenant := rec.Tenant // empty if no server was asked about a recipient, and for the main organisation
-	isOwned := slices.ContainsFunc(rec.Recipients, func(r stream.RecordRecipient) bool { return r.Code/100 == 2 && r.Tenant == tenant })
+	tenant := chooseTenant(rec)
 	for i := range rec.Recipients {
 		r := &rec.Recipients[i]
-		if !isOwned {
-			tenant = cmp.Or(tenant, r.Tenant)
-		}
 		to = append(to, tracking.Recipient{
 			Address: s.address(r.To), Tenant: r.Tenant, Code: r.Code, Verdict: string(r.Verdict), Rule: r.Rule, Score: r.Score, Weight: r.Weight,
 		})
@@ -63,6 +59,8 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 	for i := range to {
 		if to[i].Tenant == tenant {
 			to[i].Tenant = ""
+		} else if rec.Route != policy.OutgoingRoute { // all of that is the sender's
+			to[i].Tenant = cmp.Or(to[i].Tenant, policy.TenantOwner)
 		}
 	}
 	var about map[int][]int
@@ -111,6 +109,19 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		s.outcome.Helo = s.keep(appendForeign(s.text, rec.Helo, rec))
 		s.outcome.Reply = s.keep(appendForeign(s.text, rec.Reply, rec))
 	}
+}
+
+// chooseTenant returns the tenant of a transaction, or "" for the main organisation. It is the one whose server was
+// asked, as the record tells of that server. If none was, it is the first that a recipient has.
+func chooseTenant(rec *stream.Record) string {
+	tenant := rec.Tenant
+	if rec.Route != "" && rec.Route != policy.OutgoingRoute { // outgoing mail has that route from the start
+		return tenant
+	}
+	for i := range rec.Recipients {
+		tenant = cmp.Or(tenant, rec.Recipients[i].Tenant)
+	}
+	return tenant
 }
 
 // addForecast makes the outcome of a message that shadow mode has let through name the rules of its forecast. The record

@@ -47,7 +47,7 @@ func TestTrackedOutcome(t *testing.T) {
 			t.Errorf("\n got %+v\nwant %+v", s.outcome, want)
 		}
 	}
-	rec.Tenant = "" // no server was asked, as all were refused before
+	rec.Tenant, rec.Route, want.Route = "", "", "" // no server was asked, as all were refused before
 	if s.fill(rec, false); !reflect.DeepEqual(s.outcome, want) {
 		t.Errorf("without a route:\n got %+v\nwant %+v", s.outcome, want)
 	}

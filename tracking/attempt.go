@@ -126,7 +126,7 @@ func (s *stepper) appendSteps(steps []retries.Step, o *Outcome, i id) []retries.
 	sender := len(s.text)
 	for n := range o.To {
 		to := &o.To[n]
-		s.text = append(s.appendAddress(s.text[:sender], o, cmp.Or(o.Given, to.Address)), cmp.Or(to.Tenant, o.Tenant)...)
+		s.text = append(s.appendAddress(s.text[:sender], o, cmp.Or(o.Given, to.Address)), o.tenantOf(to)...)
 		hash := sha256.Sum256(s.text)
 		step.Envelope, step.State = binary.LittleEndian.Uint64(hash[:]), o.stateOf(to)
 		steps = append(steps, step)
@@ -165,7 +165,7 @@ func (o *Outcome) stateOf(to *Recipient) retries.State {
 		return retries.Futile
 	case o.Arrival() != "" && !passed:
 		return retries.Stored
-	case to.Tenant != "" && to.Tenant != o.Tenant: // a row has one tenant
+	case o.tenantOf(to) != o.Tenant: // a row has one tenant
 		return retries.Beside
 	case o.Code/100 == 4 && to.Code/100 == 2: // it may have got the message, but the sender does not know
 		return retries.Retried

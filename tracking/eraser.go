@@ -47,7 +47,7 @@ func (e *eraser) decide(o *Outcome) (hers, kept bool) {
 		return e.isHers(o, o.From, o.Tenant), false
 	}
 	for _, to := range o.To {
-		if e.isHers(o, to.Address, cmp.Or(to.Tenant, o.Tenant)) {
+		if e.isHers(o, to.Address, o.tenantOf(&to)) {
 			hers = true
 		} else if to.hasSubject() {
 			kept = true
@@ -85,7 +85,7 @@ func (e *eraser) erase(s *segment) (changed bool) {
 			}
 		default:
 			for _, to := range d.To {
-				if !to.Erased && markErased(to.Code) != to.Code && e.isHers(&d.Outcome, to.Address, cmp.Or(to.Tenant, d.Tenant)) {
+				if !to.Erased && markErased(to.Code) != to.Code && e.isHers(&d.Outcome, to.Address, d.tenantOf(&to)) {
 					rest := from(to.Address)[len(to.Address):]
 					_, tenant := binary.Uvarint(rest)
 					binary.PutUvarint(rest[tenant:], uint64(markErased(to.Code)))

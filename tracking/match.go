@@ -198,13 +198,17 @@ func (m *matcher) admit(o *Outcome) bool {
 		return m.admitOutgoing(o)
 	}
 	isSeen := func(r Recipient) bool {
-		tenant := cmp.Or(r.Tenant, o.Tenant)
+		tenant := o.tenantOf(&r)
 		return m.hasTenant(tenant, o.Time.UnixMilli()) || m.hasOwner(r.Address, tenant, o.Time)
 	}
 	if !slices.ContainsFunc(o.To, isSeen) {
 		return false
 	}
 	if len(o.To) > 1 && slices.ContainsFunc(o.To, func(r Recipient) bool { return !isSeen(r) }) {
+		// If nobody was accepted, the server's reply is about the last recipient, and often names the address.
+		if !isSeen(o.To[len(o.To)-1]) && !slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Code < 400 }) {
+			o.Reply = ""
+		}
 		o.hideOthers(isSeen)
 	}
 	if !slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Tenant == "" }) {
@@ -216,7 +220,7 @@ func (m *matcher) admit(o *Outcome) bool {
 // trim removes what belongs to the transaction's tenant from an outcome whose visible recipients
 // all have another tenant. The sender was told to send to them separately.
 func (o *Outcome) trim() {
-	o.Tenant, o.Route, o.Server, o.Reply = o.To[0].Tenant, "", "", ""
+	o.Tenant, o.Route, o.Server, o.Reply = o.tenantOf(&o.To[0]), "", "", ""
 	o.Hold, o.HeaderFrom, o.Subject, o.Author, o.Proof = "", "", "", "", 0
 	o.Code, o.Enhanced, o.Size = o.To[0].Code, "", 0
 	o.Delayed, o.Stalled, o.Auth, o.List, o.Unvouched = false, false, Auth{}, "", false

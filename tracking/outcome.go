@@ -80,7 +80,8 @@ type Outcome struct {
 type Recipient struct {
 	Address string // "local@domain" without quotes
 	// Tenant is the recipient's tenant if it differs from the transaction's. Then the sender was
-	// told to send the message to this recipient separately.
+	// told to send the message to this recipient separately. It is policy.TenantOwner for a recipient
+	// without a tenant in a tenant's transaction.
 	Tenant string
 	Code   int // of our reply to RCPT
 	// Verdict and Rule are set if they differ from the transaction's.
@@ -92,6 +93,18 @@ type Recipient struct {
 	Reply, TLS string
 	// Erased means that Outcome.Subject is kept only for other recipients, and must not be shown for this one.
 	Erased bool `json:"-"`
+}
+
+// noTenant is the Recipient.Tenant of the main organisation and of foreign domains, as "" means the transaction's.
+// Versions before 0.9.0 take it for another tenant's name, so they hide the recipient too. They do not write it.
+const noTenant = policy.TenantOwner
+
+// tenantOf returns a recipient's tenant, or "" if it has none.
+func (o *Outcome) tenantOf(r *Recipient) string {
+	if r.Tenant == noTenant {
+		return ""
+	}
+	return cmp.Or(r.Tenant, o.Tenant)
 }
 
 // A Finding is one fact that a module has reported.

@@ -1,7 +1,6 @@
 package tracking
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -48,5 +47,5 @@ func (p party) hasRecipient(o *Outcome) bool {
 }
 
 func (p party) isRecipient(o *Outcome, r *Recipient) bool {
-	return slices.ContainsFunc(p, func(f ownerFilter) bool { return f.matches(r.Address) && f.covers(cmp.Or(r.Tenant, o.Tenant), o.Time) })
+	return slices.ContainsFunc(p, func(f ownerFilter) bool { return f.matches(r.Address) && f.covers(o.tenantOf(r), o.Time) })
 }

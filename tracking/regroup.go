@@ -102,6 +102,9 @@ func (a *Archive) findKeys(m *matcher) (keys []tenantKey) {
 			keys = append(keys, keyOf(name))
 		}
 	}
+	if slices.Contains(keys, keyOf("")) { // all versions group by Recipient.Tenant as it is stored
+		keys = append(keys, keyOf(noTenant))
+	}
 	return keys
 }
 

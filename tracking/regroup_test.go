@@ -9,7 +9,8 @@ import (
 	"sluice/internal/testkit/smtptest"
 )
 
-// addTenants adds n outcomes of 101 tenants in turn. Every 50th also has a recipient of the tenant "guest".
+// addTenants adds n outcomes of 101 tenants in turn. Every 50th also has a recipient of the tenant "guest", and every
+// 100th one of the main organisation.
 func addTenants(l *Log, n int) {
 	l.SetTenants(func() int { return 102 }, nil)
 	for i := range n {
@@ -17,6 +18,8 @@ func addTenants(l *Log, n int) {
 		o.Tenant = fmt.Sprint("t", i%101)
 		if o.To[0].Address = "ann@" + o.Tenant + ".test"; i%50 == 0 {
 			o.To = append(o.To, Recipient{Address: "bea@guest.test", Tenant: "guest", Code: 452})
+		} else if i%100 == 1 {
+			o.To = append(o.To, Recipient{Address: "boss@main.test", Tenant: noTenant, Code: 452})
 		}
 		l.ring.Add(o)
 	}
@@ -37,7 +40,9 @@ func TestTenantReadsItsGroup(t *testing.T) {
 	find := func(owners ...string) (found []string, read int) {
 		l := podOn(atNoon(), d)
 		l.SetTenants(nil, func(owner string) []string { return map[string][]string{"ann@t7.test": {"t7"}}[owner] })
-		l.SetTenures(func(owner string) *Tenure { return map[string]*Tenure{"t9.test": {Tenant: "t9"}}[owner] })
+		l.SetTenures(func(owner string) *Tenure {
+			return map[string]*Tenure{"t9.test": {Tenant: "t9"}, "main.test": {}}[owner]
+		})
 		d.set(0, nil)
 		return ids(t, l, Query{Owners: owners, Limit: maxLimit}), d.octets
 	}
@@ -50,6 +55,7 @@ func TestTenantReadsItsGroup(t *testing.T) {
 		{owners: []string{"tenant:guest"}, grouped: true},
 		{owners: []string{"tenant:t7", "ann@t7.test"}, grouped: true},
 		{owners: []string{"t9.test"}, grouped: true},
+		{owners: []string{"main.test"}, grouped: true},
 		{owners: []string{"tenant:t7", "ann@t8.test"}},
 	}
 	all := 0

@@ -59,7 +59,8 @@ func (s *Site) Tenure(owner string) *tracking.Tenure {
 }
 
 // FindFilingTenants returns the tenants under which the history has the mail of an address or a domain that has had no
-// other owner. It returns none if that may be any: a recipient without a tenant is filed under that of the message.
+// other owner. It returns none if that may be any: versions before 0.9.0 filed a recipient without a tenant under that
+// of the message.
 func (s *Site) FindFilingTenants(owner string) []string {
 	domains := []string{dnsname.Fold(owner)}
 	if strings.Contains(owner, "@") { // an alias's mail is that of its mailbox's tenant
