@@ -4,6 +4,7 @@ package lasthour
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 	"sync"
 	"time"
 
@@ -52,11 +53,24 @@ func (c *Counter) Record(r *stream.Record) {
 	if m.Messages++; r.Direction == policy.Outgoing || r.Direction == policy.OwnMail && r.Given.IsNull() {
 		return
 	}
+	for i := range r.Recipients {
+		tenant := r.Recipients[i].Tenant
+		if !slices.ContainsFunc(r.Recipients[:i], func(to stream.RecordRecipient) bool { return to.Tenant == tenant }) {
+			c.countTenant(m, r, tenant)
+		}
+	}
+}
+
+// countTenant counts a transaction for one of the tenants whose recipients the sender has named.
+func (c *Counter) countTenant(m *minute, r *stream.Record, tenant string) {
 	// An attempt does not show whether the spool keeps the message, so the spool gives its own numbers.
 	isFromSpool := r.Direction == policy.OwnMail && r.ReleaseOf == ""
 	counts, isWaiting := problem.Counts{}, false
 	for i := range r.Recipients {
 		to := &r.Recipients[i]
+		if to.Tenant != tenant {
+			continue
+		}
 		envelope := hashEnvelope(r, to)
 		switch verdict := cmp.Or(to.Verdict, r.Verdict); verdict {
 		case stream.Aborted, stream.Greylisted:
@@ -69,7 +83,7 @@ func (c *Counter) Record(r *stream.Record) {
 			if isFromSpool || verdict == stream.Spooled {
 				continue
 			}
-			if !isWaiting && !c.queue.add(wait{envelope, r.Time.UnixMilli(), r.Tenant}) {
+			if !isWaiting && !c.queue.add(wait{envelope, r.Time.UnixMilli(), tenant}) {
 				counts.Waiting = 1
 			}
 			isWaiting = true
@@ -86,7 +100,7 @@ func (c *Counter) Record(r *stream.Record) {
 		}
 	}
 	if counts != (problem.Counts{}) {
-		m.addCounts(r.Tenant, counts)
+		m.addCounts(tenant, counts)
 	}
 }
 

@@ -35,6 +35,7 @@ func TestCountsEqualWhatSendersGot(t *testing.T) {
 			now = now.Add(pause)
 			to, m := r.IntN(size), makeRecord(0, stream.Delivered, "550 5.1.1 User unknown")
 			m.Time, m.Tenant, m.From = now, fmt.Sprint("t", to%3), wire.PathOf(fmt.Sprint("s", i), "far.test")
+			m.Recipients[0].Tenant = m.Tenant
 			if r.IntN(5) == 0 {
 				m.Verdict = stream.Rejected
 			} else if float64(to) < share*float64(size) {
@@ -125,5 +126,19 @@ func TestHeadlineQuotesTheCommonestRefusal(t *testing.T) {
 	r := makeRecord(5, stream.Delivered, "")
 	if c.Record(r); problem.DescribeFlow(nil, c.Sum(noon, r.Time).Hour(), true, r.Time) != "Mail is flowing." {
 		t.Error("a delivery has followed the refusals, but mail is not said to flow")
+	}
+}
+
+func TestRecipientCountsForItsOwnTenant(t *testing.T) {
+	r := makeRecord(0, stream.Delivered, "")
+	r.Tenant, r.Recipients[0].Tenant = "school", "school"
+	r.Recipients = append(r.Recipients,
+		stream.RecordRecipient{To: wire.PathOf("boss", "main.test"), Verdict: stream.Deferred},
+		stream.RecordRecipient{To: wire.PathOf("gone", "shop.test"), Tenant: "shop", Verdict: stream.RefusedByServer})
+	var c Counter
+	c.Record(r)
+	want := map[string]problem.Counts{"school": {Delivered: 1}, "": {Waiting: 1}, "shop": {Refused: 1}}
+	if got := c.Sum(noon, noon).Tenants; !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
