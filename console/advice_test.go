@@ -1,11 +1,13 @@
 package console
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"sluice/internal/filter/catalog"
+	"sluice/policy"
 )
 
 type siteWithoutQuarantine struct{ *fakeSite }
@@ -33,10 +35,12 @@ func TestMailDoesNotFlowWithoutAServer(t *testing.T) {
 // No change of its words helps a message that a report has stopped.
 func TestAdviceAfterAReport(t *testing.T) {
 	w := newWorld(t)
-	for _, rule := range slices.Concat(catalog.Fuzzy, catalog.Reports) {
-		o := outcome(0, annsMail, "rejected", "info@partner.test", ann)
-		o.Rule = rule.Name
-		if answer := w.mail.AnswerFor(o, false); !rule.Has(catalog.Failure) && (!strings.Contains(answer, "can correct the mistake") || strings.Contains(answer, "capitals")) {
+	for i, rule := range slices.Concat(catalog.Fuzzy, catalog.Reports) {
+		o := outcome(0, fmt.Sprint("4F4HGT0NQ0Y70.", i+1), "rejected", "info@partner.test", ann)
+		o.Rule, o.Author, o.Proof = rule.Name, o.From, policy.Forged // or the answer would be that it is allowed now
+		w.ring.Add(o)
+		answer := decode[struct{ Answer string }](t, w.as("user", ann).send("GET", "/mail/"+o.ID, "")).Answer
+		if !rule.Has(catalog.Failure) && (!strings.Contains(answer, "can correct the mistake") || strings.Contains(answer, "capitals")) {
 			t.Errorf("%s: %s", rule.Name, answer)
 		}
 	}

@@ -29,7 +29,6 @@ type Console struct {
 	signin   *signin.Pages
 	settings *settings.Pages
 	held     *heldmail.Pages
-	mail     *mail.Pages
 	status   *status.Pages
 	tenants  *tenants.Pages
 }
@@ -55,10 +54,10 @@ func (c *Console) connect() {
 	reported := reports.New(c.core)
 	c.held = heldmail.New(c.core, reported)
 	c.signin, c.status = signin.New(c.core), status.New(c.core)
-	c.settings, c.mail = settings.New(c.core, reported, c.held), mail.New(c.core, reported, c.held)
+	c.settings = settings.New(c.core, reported, c.held)
 	c.tenants = tenants.New(c.core, c.settings)
 	c.subjects = []web.Subject{
-		c.signin.Subject(), c.mail.Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
+		c.signin.Subject(), mail.New(c.core, reported, c.held).Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
 		c.tenants.Subject(), overview.New(c.core).Subject(), c.status.Subject(), c.core.Rights.Chooser(), openAPISubject,
 	}
 	c.handler = web.NewHandler(c.core, c.subjects...)

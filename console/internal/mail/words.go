@@ -101,11 +101,7 @@ func (s *story) Then() string {
 	return "Its sender was told."
 }
 
-// AnswerFor returns a text that staff can send to the sender. remedied: staff can allow the sender.
-func (c *Pages) AnswerFor(o *tracking.Outcome, remedied bool) string {
-	return c.answerIn(language.English, o, course{}, remedied)
-}
-
+// answerIn returns a text that staff can send to the sender. remedied: staff can allow the sender.
 func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, k course, remedied bool) string {
 	var texts []string
 	whom := map[string][]string{} // by text
