@@ -2,11 +2,11 @@ package mail
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"sluice/console/internal/web"
+	"sluice/internal/ui/shell"
 	"sluice/policy"
 )
 
@@ -26,7 +26,7 @@ func (v *view) JunkCommand(t *table) (j junkCommand) {
 	w, sum := t.Wave(), t.Wave().Summary()
 	tenant, isWhole := v.pages.findTenantOfPage(v.Call, t.Field("tenant"))
 	if tenant != "" {
-		j.Tenant = " --tenant " + quoteForShell(tenant)
+		j.Tenant = " --tenant " + shell.QuoteWord(tenant)
 	}
 	if !w.IsOfCopies() || !isWhole || slices.ContainsFunc(narrowingFields, func(name string) bool { return t.Field(name) != "" }) {
 		if sum.IDs != nil {
@@ -63,13 +63,4 @@ func (c *Pages) findTenantOfPage(q *web.Call, typed string) (tenant string, isWh
 		tenant = cmp.Or(tenant, policy.TenantOwner) // the main organisation has no name
 	}
 	return tenant, isWhole
-}
-
-var shellWord = regexp.MustCompile(`^[\w.:-]+$`)
-
-func quoteForShell(word string) string {
-	if shellWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"sluice/internal/problem"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/ui/backend"
+	"sluice/internal/ui/shell"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -222,21 +222,11 @@ func (c *Pages) countMailboxes(domains []string) (all []backend.Check) {
 	return all
 }
 
-var plainPath = regexp.MustCompile(`^[\w./-]+$`)
-
-// quotePath returns a path as one word of a shell.
-func quotePath(path string) string {
-	if plainPath.MatchString(path) {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
-}
-
 func describeBackup(configFile string) backend.Check {
 	check := backend.Check{Text: "Keep the configuration, and each key file that it names, on another machine. Without them nobody can read what is stored. " +
 		"Sluice cannot test this."}
 	if folder := filepath.Dir(configFile); configFile != "" && folder != "/" && folder != "/etc" {
-		check.Copy = "(umask 077; tar -chzf sluice-keys.tar.gz " + quotePath(folder) + ")"
+		check.Copy = "(umask 077; tar -chzf sluice-keys.tar.gz " + shell.QuoteWord(folder) + ")"
 	}
 	return check
 }
@@ -254,7 +244,7 @@ func listUnrouted(status web.Status, now backend.Installation) (all []backend.Ch
 func describeProtection(now backend.Installation, isDurable bool) backend.Check {
 	var check backend.Check
 	if !isDurable && now.ConfigFile != "" && len(now.ShadowInFile) > 0 {
-		check.Copy = `sed -i -E 's/^( {0,2}|outgoing: [{])shadow: true/\1shadow: false/' ` + quotePath(now.ConfigFile) + "\nsluice reload --config " + quotePath(now.ConfigFile)
+		check.Copy = `sed -i -E 's/^( {0,2}|outgoing: [{])shadow: true/\1shadow: false/' ` + shell.QuoteWord(now.ConfigFile) + "\nsluice reload --config " + shell.QuoteWord(now.ConfigFile)
 	}
 	switch {
 	case len(now.ShadowInFile) == 0:

@@ -4,9 +4,10 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
+
+	"sluice/internal/ui/shell"
 )
 
 // PrintMove prints a shell script that does what Move does, for a Dovecot elsewhere. It has ids and dates, and no
@@ -43,7 +44,7 @@ func (j *Job) beginScript(ctx context.Context, script io.Writer) []string {
 	folders, _ := j.findFolders(ctx) // this host may have no Dovecot
 	fmt.Fprintf(j.Out, "Nothing was moved. Run these commands as root where Dovecot is. If its folder for spam is not %s, add --folder.\n", folders[0])
 	if j.Logins != nil {
-		fmt.Fprintf(script, "logins=%s\n", quoteWord(strings.Join(j.Logins, "\n")))
+		fmt.Fprintf(script, "logins=%s\n", shell.QuoteWord(strings.Join(j.Logins, "\n")))
 	}
 	return folders
 }
@@ -58,16 +59,7 @@ func (j *Job) formatCommand(command string, args ...string) string {
 		if word == "OR" {
 			line = append(line, "\\\n ")
 		}
-		line = append(line, quoteWord(word))
+		line = append(line, shell.QuoteWord(word))
 	}
 	return strings.Join(line, " ")
-}
-
-var plainWord = regexp.MustCompile(`^[\w./-]+$`)
-
-func quoteWord(word string) string {
-	if plainWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

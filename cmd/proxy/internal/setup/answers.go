@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/ui/shell"
 	"sluice/policy"
 )
 
@@ -237,20 +238,10 @@ func (a *Answers) formatCommand() string {
 	words := append([]string{"sluice setup"}, a.Domains...)
 	for _, f := range a.listFields() {
 		if *f.value != "" {
-			words = append(words, "--"+f.flag+"="+quoteWord(*f.value))
+			words = append(words, "--"+f.flag+"="+shell.QuoteWord(*f.value))
 		}
 	}
 	return strings.Join(words, " ")
-}
-
-var plainWord = regexp.MustCompile(`^[\w@./:+-]+$`)
-
-// quoteWord returns text as one word for the shell.
-func quoteWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // answersMark begins the line with the answers, in answersFile and in the configuration. The number is the format's version.

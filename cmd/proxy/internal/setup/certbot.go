@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"sluice/internal/ui/manual"
 )
 
 // port80Authenticator matches certbot's ways to answer a challenge at port 80. standalone listens only while it renews,
@@ -31,7 +33,7 @@ func (p *Plan) checkCertbot() {
 	if len(names) == 0 || p.answers.TLSCert != "" || p.isWritten {
 		return
 	}
-	remedy := "Let certbot's hook copy its certificate (" + manual + "/certificates.md#from-certbot), and name the copy with --acme=no --tls-cert FILE --tls-key FILE."
+	remedy := "Let certbot's hook copy its certificate (" + manual.Folder + "/certificates.md#from-certbot), and name the copy with --acme=no --tls-cert FILE --tls-key FILE."
 	if p.answers.ACME == yes {
 		p.failf("certbot renews %s at port 80, which --acme=yes would take for good. %s", strings.Join(names, ", "), remedy)
 	} else {

@@ -9,6 +9,7 @@ import (
 
 	"sluice/dns"
 	"sluice/filter/dnsbl"
+	"sluice/internal/ui/manual"
 )
 
 // resolverCommands give a host a resolver that asks the lists itself. They are those of install.md.
@@ -43,13 +44,13 @@ func (p *Plan) chooseLists() []string {
 	presets := a.listPresets()
 	if len(presets) == 0 {
 		p.notef("Without DNS lists more spam gets through. Recommended, if you meet their terms (%s/checks.md#dns-lists):\n    sluice setup --dns-lists=yes --apply\n"+
-			"They refuse public resolvers, so first run your own:\n%s", manual, resolverSteps)
+			"They refuse public resolvers, so first run your own:\n%s", manual.Folder, resolverSteps)
 	}
 	if a.MoreLists == "" && !p.isWritten {
 		p.notef("Three more DNS lists stop further spam. Recommended, if you meet their terms:\n    sluice setup --more-dns-lists=yes --apply\n%s", moreListsTerms)
 	}
 	if a.LinkLists == yes {
-		p.notef("%s Choose another: %s/checks.md#link-lists.", linkListStopped, manual)
+		p.notef("%s Choose another: %s/checks.md#link-lists.", linkListStopped, manual.Folder)
 	}
 	return presets
 }
@@ -87,7 +88,7 @@ func (p *Plan) findLists(ctx context.Context, presets []string, address string, 
 	}
 	if countFailed(results) > 0 && p.ownResolver == "" {
 		again := Answers{DNSLists: strings.TrimSuffix(p.answers.DNSLists, no), MoreLists: strings.TrimSuffix(p.answers.MoreLists, no)}
-		p.notef("DNS lists refuse public and shared resolvers. Run your own (%s/install.md#dns-resolver), and add them:\n%s\n    %s --apply", manual, resolverSteps, again.formatCommand())
+		p.notef("DNS lists refuse public and shared resolvers. Run your own (%s/install.md#dns-resolver), and add them:\n%s\n    %s --apply", manual.Folder, resolverSteps, again.formatCommand())
 	}
 }
 

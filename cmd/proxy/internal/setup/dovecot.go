@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"text/template"
 	"time"
+
+	"sluice/internal/ui/manual"
 )
 
 const (
@@ -23,7 +25,7 @@ const (
 	dovecotFolder   = "/etc/dovecot/sluice"
 	dovecotInclude  = "/etc/dovecot/conf.d/zz-sluice.conf"
 	dovecotCounters = "/var/cache/sluice-dovecot"
-	dovecotGuide    = manual + "/mail-servers/dovecot.md"
+	dovecotGuide    = manual.Folder + "/mail-servers/dovecot.md"
 	// dovecotOpenFolder has the scripts if /etc/dovecot is closed to some users.
 	dovecotOpenFolder = "/etc/sluice-dovecot"
 	// pastedReports is the file that the manual of 0.4.0 had people write.

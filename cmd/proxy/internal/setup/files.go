@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"sluice/internal/outgoing/signing"
+	"sluice/internal/ui/manual"
 	"sluice/internal/vault"
 )
 
@@ -159,7 +160,7 @@ func (p *Plan) checkClamdLimit(largest int64) {
 	}
 	if draft, err := loadDraft(""); err == nil && limit<<20 < cmp.Or(largest, int64(draft.Limits.MaxMessage)) {
 		p.notef("Messages above %d MiB are rejected, as clamd takes no more. To lift that, raise clamd's limits and the engine's max_size. "+
-			"Sluice's clamd.conf takes 100 MiB: see %s/scanners.md#clamav", limit, manual)
+			"Sluice's clamd.conf takes 100 MiB: see %s/scanners.md#clamav", limit, manual.Folder)
 	}
 }
 
@@ -193,7 +194,7 @@ func (p *Plan) formatConfig() ([]byte, error) {
 	}
 	var out bytes.Buffer
 	err = t.Execute(&out, map[string]any{
-		"A": a, "Line": a.formatConfigLine(), "Manual": manual, "Hostname": p.hostname, "Domains": slices.Concat(p.domains, p.subdomains), "Server": p.server,
+		"A": a, "Line": a.formatConfigLine(), "Manual": manual.Folder, "Hostname": p.hostname, "Domains": slices.Concat(p.domains, p.subdomains), "Server": p.server,
 		"Size": min(p.server.Size, largestMessage), "Certificate": certificate, "Relay": p.relay, "IsBehind": p.isBehind,
 		"IsMicrosoft": p.server.isMicrosoft(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
 		"Engines": p.formatEngines(), "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(), "Aliases": p.listAliases(),

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/process"
+	"sluice/internal/ui/manual"
 )
 
 const (
@@ -64,7 +65,7 @@ func (c *Addition) installStore(ctx context.Context, old, next string, out io.Wr
 	} else {
 		fmt.Fprintln(out, "That takes effect at the next start, as sluice.service does not run.")
 	}
-	fmt.Fprintf(out, "Back up the store, and %s, without which nobody can read it: %s/backup.md\n", configFolder, manual)
+	fmt.Fprintf(out, "Back up the store, and %s, without which nobody can read it: %s/backup.md\n", configFolder, manual.Folder)
 	return nil
 }
 
@@ -105,7 +106,7 @@ func (c *Addition) writeStore(ctx context.Context, w *writer, old, next string) 
 // checkInForce fails if the service may lack the file's store, as after a setup that was killed before its live upgrade.
 func checkInForce(ctx context.Context, h *Host) error {
 	if _, err := reloadIfRunning(ctx, h); err != nil {
-		return fmt.Errorf("%w. If it lacks the file's store, do not restart it: see %s/install.md#add-a-store", err, manual)
+		return fmt.Errorf("%w. If it lacks the file's store, do not restart it: see %s/install.md#add-a-store", err, manual.Folder)
 	}
 	return nil
 }

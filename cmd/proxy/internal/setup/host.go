@@ -38,7 +38,6 @@ const (
 	dropInFile       = "/etc/systemd/system/sluice.service.d/setup.conf"
 	socketDropInFile = "/etc/systemd/system/sluice.socket.d/setup.conf"
 	answersFile      = "/run/sluice-setup.json"
-	manual           = "/usr/share/doc/sluice/docs"
 
 	// keyGroup may read the secrets. It cannot be called sluice: systemd makes the service's user and group under that name.
 	keyGroup = "sluice-keys"

@@ -14,6 +14,7 @@ import (
 	"sluice/cmd/proxy/internal/llmtrial"
 	"sluice/config"
 	"sluice/internal/filter/llm"
+	"sluice/internal/ui/manual"
 )
 
 // An LLMChange turns the language model of a host on or off, or changes it.
@@ -123,7 +124,7 @@ func describeLLM(conf *assemble.Loaded) string {
 	case s.URL.Scheme == "http":
 		text += " They cross the Internet without TLS, so anybody on the way can read them."
 	default:
-		text += " That is a server on the Internet; see " + manual + "/privacy.md."
+		text += " That is a server on the Internet; see " + manual.Folder + "/privacy.md."
 	}
 	return text
 }
@@ -259,7 +260,7 @@ func (c *LLMChange) install(ctx context.Context, w *writer, out io.Writer) (isRu
 
 func (c *LLMChange) write(ctx context.Context, w *writer, out io.Writer) error {
 	if c.newKeyFile != "" && lacksGroup(ctx, c.host, keyGroup) {
-		return fmt.Errorf("the service could not read the key, as it is not in the group %s. Add it as in %s/install.md#secret-files", keyGroup, manual)
+		return fmt.Errorf("the service could not read the key, as it is not in the group %s. Add it as in %s/install.md#secret-files", keyGroup, manual.Folder)
 	}
 	if c.isOn() {
 		result, err := llmtrial.RunExamples(ctx, c.conf, out)
@@ -295,7 +296,7 @@ func (c *LLMChange) advise(r *llmtrial.Result) string {
 	case r.Cause != "":
 		return "Do as the verdict says; --llm-url and --llm-model set llm.url and llm.model"
 	}
-	return "Choose another, as in " + manual + "/language-model.md"
+	return "Choose another, as in " + manual.Folder + "/language-model.md"
 }
 
 // checkLLM plans the language model of a whole setup, which gets it once the service runs.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"sluice/internal/ui/shell"
 )
 
 // A service is a line of Postfix's master.cf, in words: its name, its type, five columns, the program and its options.
@@ -54,7 +56,7 @@ func (s service) hasPort(port int) bool {
 
 // formatCopy returns the command that makes a service like s at another address, with one more option.
 func (s service) formatCopy(address, option string) string {
-	return "postconf -Me " + quoteWord(fmt.Sprintf("%s/inet=%[1]s inet n %s -o %s", address, strings.Join(s[unprivilegedColumn:], " "), option))
+	return "postconf -Me " + shell.QuoteWord(fmt.Sprintf("%s/inet=%[1]s inet n %s -o %s", address, strings.Join(s[unprivilegedColumn:], " "), option))
 }
 
 func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
@@ -168,7 +170,7 @@ func (p *postfix) listOthersDisabled() []string {
 
 // formatClose returns the command that turns services off, and keeps their lines in master.cf.
 func formatClose(services []string) string {
-	return "postconf -e " + quoteWord("master_service_disable="+strings.Join(services, ","))
+	return "postconf -e " + shell.QuoteWord("master_service_disable="+strings.Join(services, ","))
 }
 
 // listLeave returns the commands by which Postfix leaves port 25, except at the loopback addresses in kept.

@@ -17,6 +17,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/dns"
+	"sluice/internal/ui/manual"
 )
 
 // A Plan is what was found and answered, and so what Apply would do.
@@ -146,7 +147,7 @@ func (p *Plan) askAll(d *dialog) error {
 			"  settings  people's lists, the history, what is learned and what is known of senders, but no mail\n" +
 			"  nothing   quarantined mail waits at its sender, and a restart forgets the rest"},
 		{&a.DNSLists, always, no, "The DNS lists of Spamhaus and DNSWL stop much of the spam. They are free only for low volumes and, at Spamhaus,\n" +
-			"non-commercial use (" + manual + "/checks.md#dns-lists). They see senders' IP addresses and links' domains.\nRecommended, if you meet these terms. Do you? (yes or no)"},
+			"non-commercial use (" + manual.Folder + "/checks.md#dns-lists). They see senders' IP addresses and links' domains.\nRecommended, if you meet these terms. Do you? (yes or no)"},
 		{&a.MoreLists, isPerson, no, "The DNS lists of SURBL, URIBL and SpamCop stop further spam. Their terms:\n" + moreListsTerms + "\nRecommended, if you meet these terms. Do you? (yes or no)"},
 		// A script's input has a line for this one, which would otherwise answer the next.
 		{&a.LinkLists, func() bool { return !p.host.HasTerminal }, no, linkListStopped + " This prompt remains only for scripts."},
@@ -156,7 +157,7 @@ func (p *Plan) askAll(d *dialog) error {
 		{&a.Spamd, func() bool { return p.spamd != "" }, yes, "SpamAssassin answers at " + p.spamd + ". Shall it give a second opinion? Recommended: yes."},
 		{&a.Learn, func() bool { return p.mailFolder != "" }, no, "Shall Sluice learn from the mail in " + p.mailFolder + ", which it only reads? Recommended: yes. Or name another folder."},
 		{&a.Subjects, always, no, "Shall the history keep subjects? That makes verdicts much easier to review, but admins and the helpdesk\n" +
-			"then see the subjects of other people's mail (" + manual + "/privacy.md). (yes or no)"},
+			"then see the subjects of other people's mail (" + manual.Folder + "/privacy.md). (yes or no)"},
 		{&a.Dovecot, func() bool { return isPerson() && p.host.mayAddDovecot() }, no,
 			"Shall Dovecot put tagged spam into Junk, and report to Sluice what users move there or back? Recommended: yes."},
 	} {
@@ -410,7 +411,7 @@ var sampleLines = regexp.MustCompile(`(?ms)^hostname: mx\.example\.test +# <-.*^
 func (p *Plan) checkUnit() {
 	h := p.host
 	if !h.has("/run/systemd/system") || !h.has("/usr/lib/systemd/system/sluice.service") && !h.has("/etc/systemd/system/sluice.service") {
-		p.failf("This host does not run systemd, or lacks sluice.service. Install the package, or the units as in %s/install.md.", manual)
+		p.failf("This host does not run systemd, or lacks sluice.service. Install the package, or the units as in %s/install.md.", manual.Folder)
 	}
 }
 

@@ -10,9 +10,11 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"sluice/internal/ui/manual"
 )
 
-const eximGuide = manual + "/mail-servers/exim.md"
+const eximGuide = manual.Folder + "/mail-servers/exim.md"
 
 func (h *Host) isTaken(address string) bool { return errors.Is(h.TryPort(address), syscall.EADDRINUSE) }
 

@@ -12,6 +12,7 @@ import (
 
 	"sluice/cmd/proxy/internal/llmtrial"
 	"sluice/config"
+	"sluice/internal/ui/manual"
 )
 
 func formatCommands(commands ...string) string {
@@ -136,7 +137,7 @@ func (p *Plan) printFindings(out io.Writer) {
 	fmt.Fprintf(w, "clamd\t%s\nspamd\t%s\n", cmp.Or(p.clamd, clamd), cmp.Or(p.spamd, "none"))
 	fmt.Fprintf(w, "DNS lists\t%s\n", cmp.Or(strings.Join(p.dnsLists, ", "), "none"))
 	if a.LLMURL == "" || a.LLMURL == no {
-		fmt.Fprintf(w, "language model\tnone: a very large one can stop more spam (--llm-url; see %s/language-model.md)\n", manual)
+		fmt.Fprintf(w, "language model\tnone: a very large one can stop more spam (--llm-url; see %s/language-model.md)\n", manual.Folder)
 	}
 	fmt.Fprintf(w, "tagged spam\t%s\nstored\t%s\nsubjects in history\t%s\n", tagged, a.Store, a.Subjects)
 	if p.stores() {

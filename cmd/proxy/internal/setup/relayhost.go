@@ -7,6 +7,9 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"sluice/internal/ui/manual"
+	"sluice/internal/ui/shell"
 )
 
 func (p *Plan) relayhost() string { return "[127.0.0.1]" + strings.TrimPrefix(p.relay, "127.0.0.1") }
@@ -53,8 +56,8 @@ func (p *Plan) formatSending() string {
 			p.hostname, p.relay, relayPassword)
 	}
 	if setting := p.findRelayObstacle(); setting != "" {
-		return "Because of Postfix's " + setting + ", its mail is not signed:\n   see " + manual + "/install.md#let-postfix-send-through-sluice.\n"
+		return "Because of Postfix's " + setting + ", its mail is not signed:\n   see " + manual.Folder + "/install.md#let-postfix-send-through-sluice.\n"
 	}
 	return "Let Postfix send through Sluice, which signs its mail:\n" +
-		formatCommands(`[ -n "$(postconf -h relayhost)" ] || postconf -e `+quoteWord("relayhost="+p.relayhost()), "postfix reload")
+		formatCommands(`[ -n "$(postconf -h relayhost)" ] || postconf -e `+shell.QuoteWord("relayhost="+p.relayhost()), "postfix reload")
 }

@@ -21,6 +21,7 @@ import (
 	"sluice/dns"
 	"sluice/internal/mail/hosted"
 	"sluice/internal/mail/proxyheader"
+	"sluice/internal/ui/manual"
 )
 
 // A server is the mail server behind Sluice, with the route's settings for it.
@@ -48,8 +49,8 @@ func (s *server) provider() hosted.Provider { return hosted.Find(s.Address, s.TL
 // admissions say how a server is made to accept mail from Sluice.
 var admissions = map[hosted.Provider]string{
 	hosted.None:      "Let the server accept this domain's mail from this host.",
-	hosted.Microsoft: "Microsoft needs a connector with this host's IPv4 address before the MX moves: see " + manual + "/mail-servers/microsoft-365.md.",
-	hosted.Google:    "Google needs this host's addresses as its inbound gateway before the MX moves: see " + manual + "/mail-servers/google-workspace.md.",
+	hosted.Microsoft: "Microsoft needs a connector with this host's IPv4 address before the MX moves: see " + manual.Folder + "/mail-servers/microsoft-365.md.",
+	hosted.Google:    "Google needs this host's addresses as its inbound gateway before the MX moves: see " + manual.Folder + "/mail-servers/google-workspace.md.",
 }
 
 // admission returns what the server's provider needs before it gets mail from Sluice, or "" if it has no provider.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"sluice/internal/ui/manual"
 )
 
 const (
@@ -139,7 +141,7 @@ func (p *Plan) formatSteps(hasRecords bool, link string) string {
 // formatLater returns the steps that can wait, and the way back.
 func (p *Plan) formatLater() (text string) {
 	if !p.server.isMicrosoft() && !p.host.has(dovecotFolder) {
-		text = "\nThe rule that moves tagged spam to Junk is in your server's guide, in " + manual + "/mail-servers.\n"
+		text = "\nThe rule that moves tagged spam to Junk is in your server's guide, in " + manual.Folder + "/mail-servers.\n"
 	}
 	protect := `press "Switch protection on" in the console. Without the console`
 	if !p.stores() { // a restart would undo the button

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/internal/ui/manual"
 )
 
 // A newKey is a secret that a store needs, and the setting that names its file.
@@ -29,7 +30,7 @@ func (c *Addition) draftStore(ctx context.Context, text string, conf *assemble.L
 	case !c.addsFolder && !addsVault:
 		return text, nil
 	case len(conf.Cluster.Peers) > 0 || conf.Cluster.Redis != "":
-		return "", errors.New("the hosts of a cluster need the same bucket and keys, and setup changes only this one. See " + manual + "/cluster.md#stores")
+		return "", errors.New("the hosts of a cluster need the same bucket and keys, and setup changes only this one. See " + manual.Folder + "/cluster.md#stores")
 	case c.addsFolder && h.hasStoredData():
 		return "", errors.New(stateFolder + " has data of an earlier store, whose lists and settings would count again. Move its content away, and keep the folder")
 	}
@@ -49,7 +50,7 @@ func (c *Addition) draftStore(ctx context.Context, text string, conf *assemble.L
 	}
 	if len(c.keys) > 0 && lacksGroup(ctx, h, keyGroup) {
 		p.failf("The service could not read a new key, as it is not in the group %s. Add it as in %s/install.md#secret-files.\n"+
-			"That needs a restart, so first save the console's changes with \"sluice settings export\".", keyGroup, manual)
+			"That needs a restart, so first save the console's changes with \"sluice settings export\".", keyGroup, manual.Folder)
 	}
 	if !c.addsFolder {
 		return text, nil

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"sluice/internal/ui/manual"
 )
 
 // changedSettings are the settings of Postfix that work differently behind Sluice.
@@ -29,11 +31,11 @@ var changedSettings = []struct {
 	{"", regexp.MustCompile(`permit_mx_backup`), false, `Name the domains for which this host is a backup MX after "sluice setup". Mail for others waits in shadow mode, and is rejected after it.`},
 	{"", regexp.MustCompile(`reject_unknown_reverse_client_hostname`), false, `That ends now. To have Sluice do it, write "rules: {connection.ptr_missing: {action: reject}}".`},
 	{"", regexp.MustCompile(`check_reverse_client_hostname_\w*access`), false, "That check will see only names that lead back to the client's address."},
-	{"", regexp.MustCompile(plaintextRule), false, "Postfix will take all mail from Sluice for encrypted. For a rule in Sluice, see " + manual + "/policy.md#rules-of-your-own."},
+	{"", regexp.MustCompile(plaintextRule), false, "Postfix will take all mail from Sluice for encrypted. For a rule in Sluice, see " + manual.Folder + "/policy.md#rules-of-your-own."},
 }
 
 const (
-	behindBalancer = "Sluice would not expect the balancer's PROXY header, so no mail would arrive. Configure it by hand: see " + manual + "/cluster.md#load-balancer."
+	behindBalancer = "Sluice would not expect the balancer's PROXY header, so no mail would arrive. Configure it by hand: see " + manual.Folder + "/cluster.md#load-balancer."
 	plaintextRule  = "reject_plaintext_session"
 )
 
@@ -62,7 +64,7 @@ func (p *Plan) surveyPostfix(ctx context.Context) {
 	}
 	if len(pf.unlisted) > 0 {
 		p.notef("Postfix has a table in %s that cannot be listed. Mail for its other domains waits in shadow mode, and is rejected after it. "+
-			"Name them after \"sluice setup\", or export the table as in %s/mail-servers/domains.md.", strings.Join(pf.unlisted, " and "), manual)
+			"Name them after \"sluice setup\", or export the table as in %s/mail-servers/domains.md.", strings.Join(pf.unlisted, " and "), manual.Folder)
 	}
 	p.surveyServices()
 	p.surveyNetworks()

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"sluice/internal/ui/shell"
 )
 
 const redirectFirst = "# first point the MX at your server again, and remove its smart host; a server on this host takes port 25 back afterwards"
@@ -81,7 +83,7 @@ func (p *postfix) listUndo(configuration string) (commands []string) {
 
 // formatUnsetRelayhost returns a command that leaves any other smart host as it is.
 func formatUnsetRelayhost(ours string) string {
-	return `[ "$(postconf -h relayhost)" != ` + quoteWord(ours) + ` ] || postconf -X relayhost`
+	return `[ "$(postconf -h relayhost)" != ` + shell.QuoteWord(ours) + ` ] || postconf -X relayhost`
 }
 
 // formatOpen returns the command that turns the services of port 25 on again.
@@ -101,10 +103,10 @@ func (p *postfix) listAdded(address string) []service {
 func (p *postfix) listReturn(address string) []string {
 	commands, added := []string{p.formatOpen()}, p.listAdded(address)
 	if len(added) > 0 && len(p.listPublic()) == 0 { // its line was commented out
-		commands = append(commands, "postconf -Me "+quoteWord("smtp/inet=smtp "+strings.Join(added[0][typeColumn:programColumn+1], " ")))
+		commands = append(commands, "postconf -Me "+shell.QuoteWord("smtp/inet=smtp "+strings.Join(added[0][typeColumn:programColumn+1], " ")))
 	}
 	for _, s := range added {
-		commands = append(commands, "postconf -MX "+quoteWord(s.key()))
+		commands = append(commands, "postconf -MX "+shell.QuoteWord(s.key()))
 	}
 	return append(commands, "systemctl restart postfix")
 }
