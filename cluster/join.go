@@ -59,6 +59,9 @@ func (p *Peer) join(ctx context.Context, g *gossip, port uint16) {
 			// One address per call: some pods may be dead, and any live one knows the others.
 			_, err := g.list.Join([]string{a})
 			if err == nil && !slices.ContainsFunc(g.members(), func(m member) bool { return m.address == a }) {
+				if p.nodes.isRollingAt(a) { // a pod that stops still answers for a moment
+					continue
+				}
 				g.aliases[a] = true // behind NAT, or with several addresses: it must not count as missing
 				p.unjoined(g, found)
 				continue

@@ -19,7 +19,18 @@ func (e expectedPod) isMissing() bool {
 	if e.last == nil {
 		return time.Since(e.listed) >= pace.Rollout
 	}
-	return e.last.address == "" && len(e.last.streams) == 0 && (e.last.card.state != Draining || e.last.gone() >= pace.Rollout)
+	return e.last.address == "" && len(e.last.streams) == 0 && !e.isRolling()
+}
+
+// isRolling reports whether the last member at the address is leaving in order, or has just done so.
+func (e expectedPod) isRolling() bool {
+	return e.last != nil && e.last.card.state == Draining && e.last.gone() < pace.Rollout
+}
+
+func (a *nodes) isRollingAt(address string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.expected[address].isRolling()
 }
 
 // expect replaces the addresses at which there should be members. Those that are new get the time listed, unless they are fixed.

@@ -83,3 +83,24 @@ func TestAListedHostIsNeverNew(t *testing.T) {
 		}
 	}
 }
+
+// The pod that is left alone looks for others at once, and the one that stops still answers for a moment.
+func TestStoppedPodAtAListedAddressIsNotMissing(t *testing.T) {
+	smtptest.Long(t)
+	checkLeaks(t)
+	first, stop := startLoop(t, Config{Name: "first"})
+	second, _ := startLoop(t, Config{Name: "second"}, first)
+	const absent = 1 // startLoop lists an address without a pod
+	smtptest.Await(t, loopTime, "stream between both", func() bool {
+		return len(first.Members()) == 2 && first.Members()[1].State == Ready && second.Missing() == absent
+	})
+	stop()
+	smtptest.Await(t, loopTime, "pod that is still expected", func() bool {
+		second.nodes.mu.Lock()
+		defer second.nodes.mu.Unlock()
+		return len(second.nodes.expected) == absent+1
+	})
+	if got := second.Missing(); got != absent {
+		t.Errorf("%d pods are missing, want %d", got, absent)
+	}
+}
