@@ -2,7 +2,6 @@ package headers
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -54,16 +53,20 @@ func fitsLabel(author []byte, label string) bool {
 		len(initials) >= 2 && strings.HasPrefix(label, string(initials))
 }
 
-// via matches the end of a name that says through whom the message has come. Anybody can write that.
-var via = regexp.MustCompile(`(?i)[ (\[]via .*`)
+// cutVia returns a name without the end that says through whom the message has come. Anybody can write that.
+func cutVia(name []byte) (before []byte, found bool) {
+	const via = "via "
+	for i, c := range name[:max(0, len(name)-len(via))] {
+		if (c == ' ' || c == '(' || c == '[') && bytes.EqualFold(name[i+1:][:len(via)], []byte(via)) {
+			return name[:i], true
+		}
+	}
+	return name, false
+}
 
 // classifyName returns Name and NameKind of traits.Sum.
 func (m *message) classifyName() ([]string, traits.NameKind) {
-	name := m.author
-	at := via.FindIndex(name)
-	if at != nil {
-		name = name[:at[0]]
-	}
+	name, hasVia := cutVia(m.author)
 	if len(name) > 0 && fitsDomain(name, m.domain) && m.brandInName == "" || m.sites.IsBrand(m.domain) || m.isBounce() {
 		return sites.Words(string(name)), traits.FittingName
 	}
@@ -84,7 +87,7 @@ func (m *message) classifyName() ([]string, traits.NameKind) {
 	case kind != traits.ForeignName:
 	case m.brandInName != "", m.repliesElsewhere() && fitsDomain(name, strings.ToLower(string(m.replyTo.Domain))):
 		kind = traits.FittingName // a dealer who adds his own name, or the customer of a service
-	case m.isPersonal(), at != nil && m.isPosted(), mayBePerson && (fitsLabel(name, local) || traits.IsNickname(local)):
+	case m.isPersonal(), hasVia && m.isPosted(), mayBePerson && (fitsLabel(name, local) || traits.IsNickname(local)):
 		kind = traits.PersonalName
 	}
 	return words, kind

@@ -21,12 +21,25 @@ const longestSignature = 120
 
 // spell keeps the first ASCII letters, digits and dots of the text, so that "Bright PC" is found for bright-pc.test.
 func (t *traits) spell(text []byte) {
-	for i := 0; i < len(text) && len(t.spelling) < longestSpelling; i++ {
-		if c := text[i]; isAlpha(c) || isDigit(c) || c == '.' {
-			t.spelling = append(t.spelling, lower(c))
+	n := len(t.spelling)
+	all := slices.Grow(t.spelling, longestSpelling-n)[:longestSpelling]
+	for i := 0; i < len(text) && n < longestSpelling; i++ {
+		c := spelled[text[i]]
+		all[n] = c
+		n += min(int(c), 1) // a branch would be mispredicted at the end of each word
+	}
+	t.spelling = all[:n]
+}
+
+// spelled has what spell keeps of each octet, or 0.
+var spelled = func() (table [256]byte) {
+	for i := range table {
+		if c := byte(i); isAlpha(c) || isDigit(c) || c == '.' {
+			table[i] = lower(c)
 		}
 	}
-}
+	return table
+}()
 
 // spellDomain returns the first label of a registered domain, without hyphens.
 func spellDomain(domain string) string {
