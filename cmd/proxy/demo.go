@@ -15,8 +15,10 @@ import (
 	"syscall"
 	"time"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/daemon"
 	"sluice/cmd/proxy/internal/demo"
+	"sluice/cmd/proxy/internal/process"
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
@@ -134,12 +136,16 @@ func (c *demoCommand) Run(a *app) error {
 	if c.Once {
 		console = "127.0.0.1:0" // nobody will open it, and several demos may run
 	}
-	listen, far, admin := demoAddress(c.Listen), demoAddress("127.0.0.1:0"), demoAddress(console)
-	relay := demoAddress("127.0.0.1:0")
+	sockets, err := openDemoSockets(ctx, c.Listen, console)
+	if err != nil {
+		return err
+	}
+	listen, admin, far, relay := sockets[0].Address, sockets[1].Address, sockets[2].Address, sockets[3].Address
 	conf := fmt.Sprintf(demoConfig, listen, far, relay, admin, names.Addr, good.Addr, dying.Addr, resting.Addr, good.Addr,
 		rand.Text()+rand.Text(), vaultKey, model.URL, demo.ModelName)
 	log, clock := &lateLog{out: a.stdout}, new(demo.Clock)
-	p, ended, err := startDemoProxy(ctx, conf, signingKey, daemon.Options{Log: log, Inbox: good.ServeInbox, Now: clock.Now, Backdate: true})
+	options := daemon.Options{Log: log, Sockets: sockets, Inbox: good.ServeInbox, Now: clock.Now, Backdate: true}
+	p, ended, err := startDemoProxy(ctx, conf, signingKey, options)
 	if err != nil {
 		return err
 	}
@@ -283,18 +289,28 @@ func awaitGreeting(ctx context.Context, addr string) error {
 	}
 }
 
-// demoAddress returns addr, with another port if that one is in use.
-func demoAddress(addr string) string {
-	l, err := net.Listen("tcp", addr)
-	if errors.Is(err, syscall.EADDRINUSE) {
-		host, _, _ := net.SplitHostPort(addr)
-		l, err = net.Listen("tcp", net.JoinHostPort(host, "0"))
+// openDemoSockets returns the sockets for mail, the console, and the listeners far and out, in this order. One whose port
+// is in use gets another. They stay open for the proxy, since the kernel may give away a closed port at once.
+func openDemoSockets(ctx context.Context, mail, console string) (sockets []*process.Socket, err error) {
+	for _, wanted := range []process.Socket{
+		{Name: "smtp", Address: mail},
+		{Name: assemble.AdminSocket, Address: console},
+		{Name: "far", Address: "127.0.0.1:0"},
+		{Name: "out", Address: "127.0.0.1:0"},
+	} {
+		s, err := process.Listen(ctx, wanted.Name, wanted.Address)
+		if errors.Is(err, syscall.EADDRINUSE) {
+			host, _, _ := net.SplitHostPort(wanted.Address)
+			s, err = process.Listen(ctx, wanted.Name, net.JoinHostPort(host, "0"))
+		}
+		if err != nil {
+			process.CloseSockets(sockets)
+			return nil, err
+		}
+		s.Address = s.Addr().String()
+		sockets = append(sockets, s)
 	}
-	if err != nil {
-		return addr // the proxy will report the error
-	}
-	defer l.Close()
-	return l.Addr().String()
+	return sockets, nil
 }
 
 // A lateLog drops log lines until it is open, because the table already shows the demo's messages.

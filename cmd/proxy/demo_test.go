@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/cookiejar"
 	"os"
@@ -14,6 +15,7 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/demo"
+	"sluice/cmd/proxy/internal/process"
 	"sluice/filter/literal"
 	"sluice/internal/testkit/smtptest"
 )
@@ -30,6 +32,7 @@ func TestDemo(t *testing.T) {
 	}
 	cmd := exec.Command(self, "demo", "--once", "--listen", "127.0.0.1:0")
 	cmd.Env = append(os.Environ(), asProgram+"=1")
+	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -52,6 +55,25 @@ func TestDemo(t *testing.T) {
 	for line := range strings.Lines(string(out)) {
 		if len(strings.TrimSpace(line)) > 120 {
 			t.Errorf("%d columns: %s", len(line), line)
+		}
+	}
+}
+
+// No other socket can get a port that the demo has chosen, be it the demo's own or another program's.
+func TestDemoKeepsItsPorts(t *testing.T) {
+	wanted := smtptest.FreeAddr(t)
+	sockets, err := openDemoSockets(t.Context(), wanted, wanted)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer process.CloseSockets(sockets)
+	if mail, console := sockets[0].Address, sockets[1].Address; mail != wanted || console == wanted {
+		t.Errorf("mail at %s and the console at %s, want only mail at %s", mail, console, wanted)
+	}
+	for _, s := range sockets {
+		if l, err := net.Listen("tcp", s.Address); err == nil {
+			l.Close()
+			t.Errorf("%s: another socket got %s", s.Name, s.Address)
 		}
 	}
 }

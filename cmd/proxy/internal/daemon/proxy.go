@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,6 +41,7 @@ type Options struct {
 	Now func() time.Time
 
 	// These are for the demo.
+	Sockets   []*process.Socket                        // open already, and used like inherited ones
 	OpenStore func(*config.Store) (store.Store, error) // nil: assemble.OpenStore
 	Inbox     http.HandlerFunc                         // serves /demo/inbox
 	Backdate  bool                                     // transactions are dated by Now as well
@@ -101,7 +103,7 @@ func New(ctx context.Context, loaded *assemble.Loaded, o Options) (*Proxy, error
 		return nil, err
 	}
 	var unclaimed []string
-	if p.sockets, unclaimed, err = process.OpenSockets(ctx, listSockets(conf), p.from.Sockets); err != nil {
+	if p.sockets, unclaimed, err = process.OpenSockets(ctx, listSockets(conf), slices.Concat(o.Sockets, p.from.Sockets)); err != nil {
 		return nil, err
 	}
 	if len(unclaimed) > 0 {

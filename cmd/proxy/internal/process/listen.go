@@ -68,7 +68,7 @@ func OpenSockets(ctx context.Context, wanted []Socket, inherited []*Socket) (ope
 		if found {
 			continue
 		}
-		s, err := listen(ctx, w.Name, w.Address)
+		s, err := Listen(ctx, w.Name, w.Address)
 		if err != nil {
 			CloseSockets(append(open, inherited...))
 			return nil, nil, err
@@ -99,7 +99,8 @@ func CloseSockets(sockets []*Socket) {
 	}
 }
 
-func listen(ctx context.Context, name, address string) (*Socket, error) {
+// Listen opens a socket for the listener with this name.
+func Listen(ctx context.Context, name, address string) (*Socket, error) {
 	// Keep-alive takes four system calls for each connection, and our own timeouts are much shorter.
 	lc := net.ListenConfig{KeepAlive: -1}
 	// The guard against duplicates (RFC 1047) reads how much was acknowledged, which needs plain TCP.

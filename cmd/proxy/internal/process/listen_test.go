@@ -27,7 +27,7 @@ func TestListenRemedies(t *testing.T) {
 		taken.Addr().String(): `; "ss -ltnp" shows which program has it`,
 		"192.0.2.200:0":       "; this machine does not have that address",
 	} {
-		s, err := listen(t.Context(), "smtp", address)
+		s, err := Listen(t.Context(), "smtp", address)
 		if err == nil {
 			s.Close()
 		}

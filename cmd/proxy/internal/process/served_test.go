@@ -32,7 +32,7 @@ func TestMatchesAddress(t *testing.T) {
 func TestFindOtherAddress(t *testing.T) {
 	var open []*Socket
 	for range 2 {
-		s, err := listen(t.Context(), "smtp", "127.0.0.1:0")
+		s, err := Listen(t.Context(), "smtp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
