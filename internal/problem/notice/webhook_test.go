@@ -18,6 +18,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/internal/problem"
+	"sluice/internal/testkit/smtptest"
 )
 
 // useWebhook makes the pods post. The result has all attempts.
@@ -150,15 +151,14 @@ func TestFailuresTellNothingOfTheURL(t *testing.T) {
 			http.Error(w, r.URL.Path, http.StatusTooManyRequests)
 		}
 	})
-	plain, secure, closed := httptest.NewServer(handler), httptest.NewUnstartedServer(handler), httptest.NewServer(handler)
+	plain, secure, closed := httptest.NewServer(handler), httptest.NewUnstartedServer(handler), "http://"+smtptest.FreeAddr(t)
 	secure.Config.ErrorLog = log.New(io.Discard, "", 0)
 	secure.StartTLS()
-	closed.Close()
 	defer plain.Close()
 	defer secure.Close()
 	for target, want := range map[string]string{
 		plain.URL + "/moved": "307 Temporary Redirect, and no redirect", plain.URL + "/garbled": "has failed", plain.URL: "429 Too Many",
-		secure.URL: "its certificate", closed.URL: "refuses", "http://[": "not valid",
+		secure.URL: "its certificate", closed: "refuses", "http://[": "not valid",
 	} {
 		r := new(Webhook).Try(t.Context(), target+"/s3cret", "mx.test")
 		if text := r.String(); r.Works || !strings.Contains(text, want) || strings.Contains(text, "s3cret") || strings.Contains(text, "127.") {
