@@ -88,7 +88,7 @@ const demoOffer = "Dear friend, I have a business proposal of great profit for a
 	"and your first payment arrives within a week. Reply today, since only 40 places are left and the offer closes on Friday.\r\n" +
 	"Send us your name and your phone number, and one of our partners will give you more details."
 
-var demoVariant = strings.NewReplacer("Dear friend", "Good morning Ann", "few", "handful of", "40", "15", "Friday", "Sunday", "partners", "advisers")
+var demoVariant = strings.NewReplacer("Dear", "Hello", "few", "handful of", "40", "15", "Friday", "Sunday", "partners", "advisers")
 
 // Play sends the messages, prints a row for each, and returns how many had an unexpected outcome.
 func Play(out io.Writer, proxy, far, admin string, servers ...*Server) (surprises int) {
