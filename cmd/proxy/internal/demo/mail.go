@@ -270,7 +270,7 @@ func MeasureLatency(proxy string, server *Server) (string, error) {
 // milliseconds formats a duration, with decimals only below 100 ms, so that the table stays narrow.
 func milliseconds(d time.Duration) string {
 	digits := 2
-	if d >= 100*time.Millisecond {
+	if d.Round(10*time.Microsecond) >= 100*time.Millisecond {
 		digits = 0
 	}
 	return fmt.Sprintf("%.*f ms", digits, float64(d)/float64(time.Millisecond))
