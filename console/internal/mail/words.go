@@ -49,7 +49,7 @@ func (s *story) Headline() string {
 	}[s.Ending]
 	switch why := because(o); {
 	case len(s.Parts()) > 1:
-		return "The result differs by recipient"
+		return joinHeadlines(s.TellParts())
 	case o.Verdict == "diverted":
 		return "Delivered to another server"
 	case s.RetryPath() != "" && s.Ending == tracking.Waiting:
@@ -66,6 +66,17 @@ func (s *story) Headline() string {
 		return word + ": " + why
 	}
 	return word
+}
+
+// joinHeadlines returns the headline that all parts of a story share, or says that they differ.
+func joinHeadlines(parts []*story) string {
+	first := parts[0].Headline()
+	for _, part := range parts[1:] {
+		if part.Headline() != first {
+			return "The result differs by recipient"
+		}
+	}
+	return first
 }
 
 // ServerReply returns the reply of a mail server, or "" if Sluice's vault or its mailbox for reports stood in for one.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"sluice/internal/testkit/smtptest"
 )
@@ -29,6 +30,7 @@ mailboxes:
   strict@school.test: {thresholds: {tag: 9, reject: 10}}
   allow@school.test: {thresholds: {tag: 9, quarantine: 10}, allow: [far.test]}
   block@school.test: {block: [far.test]}
+  grey@school.test: {greylist: all}
 `
 
 func startFateSite(t *testing.T, isShadow bool) *fateSite {
@@ -146,6 +148,18 @@ func TestReleaseChangesOnlyItsRecipientsFate(t *testing.T) {
 	s.ops.see("GET /mail/"+id, "!Decide about this message", "has accepted it", "Its sender was told")
 	s.ops.see("GET /mail", ">Rejected</div>", "!>Quarantined</div>")
 	s.ops.see("GET /overview/hours", ">1 message in")
+}
+
+// Recipients who were deferred for different reasons read the same once the sender has come again.
+func TestHeadlineDiffersOnlyIfItsPartsDo(t *testing.T) {
+	s := startFateSite(t, false)
+	s.ops.see("GET /mail/"+s.send(annAtSchool, "full@school.test"), "<h1>The result differs by recipient")
+	first := "GET /mail/" + s.send("grey@school.test", "busy@school.test")
+	time.Sleep(time.Millisecond) // attempts are ordered by their milliseconds
+	s.sent--                     // the same message again
+	s.send("grey@school.test", "busy@school.test")
+	smtptest.Await(t, smtptest.Patience, "the retry", func() bool { return strings.Contains(s.ops.see(first), "tried again since") })
+	s.ops.see(first, "<h1>Deferred at first")
 }
 
 func TestExplainTellsOfShadowMode(t *testing.T) {
