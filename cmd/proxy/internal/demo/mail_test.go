@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"sluice/fingerprint"
+	"sluice/internal/testkit/smtptest"
 )
 
 // Each run of the demo has another seed, which decides what sample of a text is compared. A variant with a whole
 // new greeting is, under one seed in 350, taken for another message above the same footer.
 func TestVariantIsKnownUnderManySeeds(t *testing.T) {
+	smtptest.Unraced(t, "there is one goroutine")
 	seeds := rand.NewChaCha8([32]byte{})
 	for range 2000 {
 		var seed fingerprint.Seed
