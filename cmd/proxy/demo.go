@@ -99,7 +99,11 @@ const demoLogDelay = 200 * time.Millisecond
 func (c *demoCommand) Run(a *app) error {
 	ctx, stop := signal.NotifyContext(a.ctx, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	if _, _, err := net.SplitHostPort(c.Listen); err != nil {
+	if c.Listen == "" { // package net would take it for every address
+		return errors.New("--listen: want host:port")
+	}
+	wanted, err := net.ResolveTCPAddr("tcp", c.Listen)
+	if err != nil {
 		return fmt.Errorf("--listen: %w", err)
 	}
 	good, err := demo.StartServer(false)
@@ -136,7 +140,7 @@ func (c *demoCommand) Run(a *app) error {
 	if c.Once {
 		console = "127.0.0.1:0" // nobody will open it, and several demos may run
 	}
-	sockets, err := openDemoSockets(ctx, c.Listen, console)
+	sockets, err := openDemoSockets(ctx, wanted.String(), console)
 	if err != nil {
 		return err
 	}

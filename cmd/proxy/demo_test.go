@@ -78,6 +78,15 @@ func TestDemoKeepsItsPorts(t *testing.T) {
 	}
 }
 
+func TestDemoNamesAWrongAddress(t *testing.T) {
+	for _, address := range []string{"", "2525", "127.0.0.1:99999"} {
+		code, _, said := command(t, "", "demo", "--once", "--listen", address)
+		if code != exitFailed || !strings.Contains(said, "--listen: ") {
+			t.Errorf("%q: exit %d: %s", address, code, said)
+		}
+	}
+}
+
 // sluice scan judges the demo's files as the demo does.
 func TestDemoFiles(t *testing.T) {
 	smtptest.Unraced(t, "there is one goroutine")
