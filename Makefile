@@ -54,7 +54,7 @@ demo: ## see Sluice work, on loopback only; ARGS=--once: stop after the tables
 	@.ci/demo $(ARGS)
 
 quick: vet ## format, vet, and the tests that start no program and take no seconds: before each commit
-	go test -short -vet=off ./...
+	RAPID_SEED=1 go test -short -vet=off ./...
 
 test: ## the tests that need only Go, but for the slow ones: before a merge
 	@.ci/test
@@ -62,7 +62,7 @@ test: ## the tests that need only Go, but for the slow ones: before a merge
 slow: ## long runs of seeds and cases, tests that compile programs, and counts of allocations
 	@.ci/test slow
 
-race: ## test and slow with the race detector, in the packages that start goroutines; needs a C compiler
+race: ## test, and the slow tests about concurrency, with the race detector, in the packages that start goroutines; needs a C compiler
 	@.ci/test race
 
 race-compile: ## only compile for "make race"
@@ -91,7 +91,7 @@ lint: vet api ## formatting, vet, staticcheck, the workflows, the Python example
 api: ## code that was written for a released version's Go packages must still compile
 	go run -C .ci/api . ../.. $(addprefix ../../,$(wildcard testdata/released/api.txt testdata/released/*/api.txt))
 
-fuzz: ## every fuzz target for FUZZTIME (default 60s) each
+fuzz: ## the tests that draw random inputs with a fresh seed, and every fuzz target for FUZZTIME (default 60s) each
 	@FUZZTIME=$(FUZZTIME) .ci/fuzz
 
 bench: ## figures beside other proxies, on this machine, in bench/out; CORPUS=DIR: over a folder of messages too

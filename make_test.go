@@ -95,3 +95,17 @@ func TestMakeNamesTheGoThatItNeeds(t *testing.T) {
 		}
 	}
 }
+
+func TestCIGoesOnAfterAFailureAndTakesStages(t *testing.T) {
+	c := newCheckout(t)
+	c.write("tools/make", "#!/bin/sh\necho made $1; [ $1 != \"$BROKEN\" ]")
+	c.write("tools/apt-get", "#!/bin/sh\n") // for a machine without a C compiler
+	const run = `PATH=$PWD/tools:$PATH .ci/run`
+	const all = `made demo\nmade test\nmade peers\nmade slow\nmade integration\nmade race\nmade race-compile\nmade lint\n`
+	c.want(run, 0, all+`( +\d+ s  \w+\n){6}\d+ s in all\n`)
+	for _, stage := range []string{"demo", "test", "slow", "integration", "race", "lint"} {
+		c.want("BROKEN="+stage+" "+run, 1, all+`(?s:.*) s  `+stage+`: FAILED\n(?s:.*)`)
+	}
+	c.want("BROKEN=test "+run+" slow", 0, `made slow\n +\d+ s  slow\n\d+ s in all\n`)
+	c.want(run+" test fuzz", 2, `There is no stage "fuzz".*\n`)
+}

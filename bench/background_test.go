@@ -15,7 +15,6 @@ import (
 
 func TestDetectLeavesReplayedMailOutOfTheBackground(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	dir := t.TempDir()
 	d := &detectRun{env: &env{scratch: dir, binary: filepath.Join(dir, "shipped")}, folder: dir}
 	err := os.WriteFile(d.binary, []byte(background.File), 0o644)

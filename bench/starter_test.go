@@ -12,7 +12,6 @@ import (
 
 func TestDetectUsesNoModelThatKnowsTheMail(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	dir := t.TempDir()
 	shipped, other := filepath.Join(dir, "shipped"), filepath.Join(dir, "other")
 	for file, content := range map[string]string{shipped: "code" + starter.File + "data", other: "learned.starter, with other weights"} {

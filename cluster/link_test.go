@@ -174,7 +174,7 @@ type linkAddr string
 func (linkAddr) Network() string  { return "link" }
 func (a linkAddr) String() string { return string(a) }
 
-// upTo returns a function that returns random delays of at most d.
-func upTo(d time.Duration) func() time.Duration {
-	return func() time.Duration { return rand.N(d + 1) }
+// drawDelay returns a random delay below a limit.
+func drawDelay(chance *rand.Rand, limit time.Duration) time.Duration {
+	return time.Duration(chance.Int64N(int64(limit)))
 }

@@ -213,9 +213,10 @@ func TestKilled(t *testing.T) {
 	for range 5 {
 		start()
 	}
+	chance := smtptest.Chance(t)
 	for range 4 {
 		for _, how := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
-			i := rand.IntN(len(pods))
+			i := chance.IntN(len(pods))
 			pods[i].end(how)
 			pods = slices.Delete(pods, i, i+1)
 			start()

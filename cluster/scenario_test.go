@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -163,7 +162,7 @@ func TestPartition(t *testing.T) {
 	smtptest.Long(t)
 	for _, length := range []time.Duration{5 * time.Minute, 30 * time.Minute} {
 		smtptest.Bubble(t, func(t *testing.T) {
-			w, chance := newWorld(t), chance(t)
+			w, chance := newWorld(t), smtptest.Chance(t)
 			pods := w.grow(5)
 			left := func(p *pod) bool { return p == pods[0] || p == pods[1] }
 			w.part(func(a, b *pod) bool { return left(a) != left(b) })
@@ -182,7 +181,7 @@ func TestPartition(t *testing.T) {
 // All other pods work on. The two have the same entries once the connection works again.
 func TestOneWay(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
-		w, chance := newWorld(t), chance(t)
+		w, chance := newWorld(t), smtptest.Chance(t)
 		pods := w.grow(3)
 		for range 60 {
 			w.stall(func(from, to *pod) bool { return from == pods[0] && to == pods[1] })
@@ -207,12 +206,12 @@ func TestOneWay(t *testing.T) {
 func TestManyPods(t *testing.T) {
 	smtptest.Long(t)
 	smtptest.Bubble(t, func(t *testing.T) {
-		w := newWorld(t)
+		w, chance := newWorld(t), smtptest.Chance(t)
 		w.late = func() time.Duration {
-			if rand.IntN(100) == 0 {
+			if chance.IntN(100) == 0 {
 				return 200 * time.Millisecond
 			}
-			return rand.N(2 * time.Millisecond)
+			return drawDelay(chance, 2*time.Millisecond)
 		}
 		pods := w.grow(25)
 		for n := range 200 {
@@ -235,7 +234,7 @@ func TestManyPods(t *testing.T) {
 // TestClocks runs pods whose clocks differ by an hour.
 func TestClocks(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
-		w, chance := newWorld(t), chance(t)
+		w, chance := newWorld(t), smtptest.Chance(t)
 		for _, wrong := range []time.Duration{0, time.Hour, -time.Hour} {
 			w.add(func(c *Config) { c.Now = func() time.Time { return time.Now().Add(wrong) } })
 		}
@@ -318,7 +317,7 @@ func TestNewSecret(t *testing.T) {
 // TestRollingRestart replaces all pods one by one. Each sends all its changes before it stops.
 func TestRollingRestart(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
-		w, chance := newWorld(t), chance(t)
+		w, chance := newWorld(t), smtptest.Chance(t)
 		w.grow(5)
 		all := map[int]bool{}
 		for n := range 20 {

@@ -160,9 +160,6 @@ func flood(t testing.TB, memory, triplets int) {
 			all.registers.update(now, registerKeyOf(n/16), func(v *register) { *v = newRegister(now+1000, 1, []byte("x")) })
 		}
 	}
-	if smtptest.Race {
-		return // fewer triplets do not fill the tables
-	}
 	for k, table := range all.byKind {
 		if full := table.fill(now); full < 0.9 || full > 1 {
 			t.Errorf("%s is full to %v", k, full)

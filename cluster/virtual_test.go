@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"encoding/binary"
-	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -15,23 +14,7 @@ import (
 	"sluice/internal/testkit/smtptest"
 )
 
-// These tests run many pods in virtual time. Faults are random. A failure prints its seed, and "go
-// test -run TestX -seed N" repeats it.
-
-var seed = flag.Uint64("seed", 0, "repeats the chance of a failed test")
-
-func chance(t testing.TB) *rand.Rand {
-	n := *seed
-	if n == 0 {
-		n = rand.Uint64()
-	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("-seed %d", n)
-		}
-	})
-	return rand.New(rand.NewPCG(n, 0))
-}
+// These tests run many pods in virtual time. Faults are random. A failure prints its seed.
 
 // key returns the n-th key of a register.
 func key(n int) (k [16]byte) {
@@ -128,14 +111,14 @@ func busy(p *Peer, chance *rand.Rand, n int) {
 func TestAllKnowTheSame(t *testing.T) {
 	smtptest.Long(t)
 	smtptest.Bubble(t, func(t *testing.T) {
-		w, chance := newWorld(t), chance(t)
+		w, chance := newWorld(t), smtptest.Chance(t)
 		pods := w.grow(5)
 		for range 3000 {
 			busy(pods[chance.IntN(len(pods))].Peer, chance, 500)
 			if chance.IntN(100) == 0 {
 				w.cut(chance)
 			}
-			time.Sleep(rand.N(20 * time.Millisecond))
+			time.Sleep(drawDelay(chance, 20*time.Millisecond))
 		}
 		time.Sleep(40 * time.Second) // the longest pause between two dials
 		same(t, pods, 0.2)           // some counts may be in both a snapshot and a later change
@@ -149,7 +132,7 @@ func TestAllKnowTheSame(t *testing.T) {
 func TestNothingConfirmedIsLost(t *testing.T) {
 	smtptest.Long(t)
 	smtptest.Bubble(t, func(t *testing.T) {
-		w, chance := newWorld(t), chance(t)
+		w, chance := newWorld(t), smtptest.Chance(t)
 		w.grow(5)
 		var mu sync.Mutex
 		var working sync.WaitGroup
@@ -170,12 +153,12 @@ func TestNothingConfirmedIsLost(t *testing.T) {
 								confirmed = append(confirmed, n)
 							}
 							mu.Unlock()
-							time.Sleep(rand.N(5 * time.Millisecond))
+							time.Sleep(drawDelay(chance, 5*time.Millisecond))
 						}
 					})
 				}
 			}
-			time.Sleep(rand.N(40 * time.Millisecond))
+			time.Sleep(drawDelay(chance, 40*time.Millisecond))
 			w.kill(pods[chance.IntN(len(pods))])
 			working.Wait()
 			w.add()

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"sluice/internal/testkit/smtptest"
 )
 
 // A world has some pods and the connections between them. It replaces memberlist; the streams are
@@ -55,7 +57,8 @@ type pod struct {
 var testSecret = []byte("a secret that only these tests have")
 
 func newWorld(t testing.TB) *world {
-	w := &world{t: t, late: upTo(5 * time.Millisecond)}
+	chance := smtptest.Chance(t)
+	w := &world{t: t, late: func() time.Duration { return drawDelay(chance, 5*time.Millisecond) }}
 	t.Cleanup(func() {
 		for _, p := range w.alive() {
 			p.stop()

@@ -169,7 +169,6 @@ func TestImportOfSenders(t *testing.T) {
 
 func TestImportHasALimit(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "the other tests of imports run the same code")
 	_, it := newListedWorld(t)
 	var file strings.Builder
 	file.WriteString("Export of 27.12.2026\nName,E-mail\n")

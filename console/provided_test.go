@@ -42,7 +42,6 @@ func (fakeProvided) CheckClient(_ string, networks []string, _ bool) (parsed []n
 
 func TestProvidedByEveryRoleAndWay(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "it sends one request at a time, to pages that other tests open with the detector")
 	w, browsers, _ := newGateWorld(t)
 	w.provideAll()
 	key, _ := signing.MakeKey(signing.RSA)

@@ -83,7 +83,6 @@ func (s *judgingSite) judge(m incoming) (id string, _ policy.Weight) {
 
 func TestEveryRemedyLetsTheNextCopyInAndNoForgery(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "400 consoles, whose pages other tests open with the detector")
 	offered, withheld := 0, 0
 	for seed := range uint64(400) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -57,7 +57,6 @@ func (v *visitor) tryAllRoutes() (all []string) {
 
 func TestEachRouteByEachWayIn(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "TestEveryRoleAndRoute asks for the same pages")
 	for tenant, address := range map[string]string{"": "boss@top.test", "school": "it@school.test"} {
 		w := newSignOnWorld(t)
 		w.keepSubjects() // it erases none: the digest below is found by one

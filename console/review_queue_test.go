@@ -148,7 +148,6 @@ func TestNoButtonOfTheQuarantineRejects(t *testing.T) {
 // Of 50,000 connections a day, most are refused at RCPT with scores like those of calls.
 func TestReviewCoversABusyWeek(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "TestReviewEnds opens the same page, and the tests of tracking search stores")
 	const days, aDay = 7, 50_000
 	w := newWorld(t)
 	w.keepReports()

@@ -128,7 +128,6 @@ func TestCopiesAreNoPassages(t *testing.T) {
 // Several changes close to each other are not the different middle of a frame.
 func TestRecallOfChangedCopies(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	const trials, mostMissed = 3000, 15 // 99.5 % are found
 	random, missed := rand.New(rand.NewPCG(1, 2)), 0
 	var c *Catalogue

@@ -40,7 +40,6 @@ func isCaught(c *Catalogue, s *Sketch, sender string) bool {
 // A report of a scam stops its copies, and no other request of the service that it came through.
 func TestServices(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	checkServices(t, 150)
 }
 
@@ -106,7 +105,6 @@ func checkServices(t *testing.T, services int) {
 // A letter does not become a template by being sent often.
 func TestLettersAreNoTemplates(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	checkLetters(t, 100, 95)
 }
 

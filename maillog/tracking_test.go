@@ -104,7 +104,6 @@ func TestTrackedHashed(t *testing.T) {
 
 func TestTrackingDoesNotAllocate(t *testing.T) {
 	smtptest.NeedInlining(t)
-	smtptest.Unraced(t, "a sync.Pool forgets on purpose")
 	rec := testRecord(t)
 	tracker := NewTracker(tracking.New(tracking.Config{Now: func() time.Time { return rec.Time }}), false)
 	tracker.Record(rec)

@@ -175,7 +175,7 @@ func TestRoundsCostWhatIsNew(t *testing.T) {
 }
 
 func TestEachEntryIsAnnouncedOnce(t *testing.T) {
-	smtptest.Slow(t)
+	smtptest.SlowRaced(t)
 	some := mailboxes(30)
 	// Each case begins on day 2 at 07:00, and what it holds must have been announced on day 3 at 12:00.
 	type pod struct {

@@ -236,7 +236,6 @@ func TestUnheard(t *testing.T) {
 // reporters' tenant refuses any, and nobody refuses one that its sender has signed.
 func TestHostileReporters(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "there is one goroutine")
 	const trials, tenants, users = 1000, 10, 10
 	random := rand.New(rand.NewPCG(1, 2))
 	var d *Desk
@@ -289,7 +288,6 @@ func TestHostileReporters(t *testing.T) {
 // TestFlood: a flood of new spam to traps leaves room for people's reports.
 func TestFlood(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "there is one goroutine")
 	d := newDesk(t, cluster.New(cluster.Config{}), noon())
 	for n := range uint64(mostEvidence + 100) {
 		d.learn(&evidence{source: byTrap, network: fmt.Sprint(n % 1000), sketch: d.message(n)})

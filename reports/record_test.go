@@ -139,7 +139,6 @@ func (p recordingPod) meet() {
 // People report and undo at random on two pods, while mail is stopped for it. In the end nothing is left of that.
 func TestUndoneReportsLeaveNothing(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "it takes turns between its pods")
 	stopped := map[string]bool{}
 	for seed := range uint64(60) {
 		random, memory, probes := rand.New(rand.NewPCG(seed, 53)), cluster.New(cluster.Config{}), listProbes(2)

@@ -317,7 +317,6 @@ func moveDaily(t testing.TB, memory, users int) int {
 
 func TestDailyMoves(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "there is one goroutine")
 	if kept := moveDaily(t, 2<<20, 5000/64); kept < 250 || kept > 256 {
 		t.Errorf("%d reports are left", kept)
 	}

@@ -379,7 +379,6 @@ func TestReportsOfTheFifthRelease(t *testing.T) {
 // After a report exactly the mail is rejected that was before, and none has fewer points.
 func TestReportSoftensNothing(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "the other tests of senders run the same code")
 	const stock = "Dear friend, I am a barrister, and my late client has left an inheritance without a next of kin. This transaction is risk free " +
 		"and strictly confidential. Send me your full name and your bank account for the transfer of the fund. God bless you.\r\n"
 	costly := false

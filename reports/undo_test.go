@@ -107,7 +107,6 @@ func (h *history) weigh(pod int) map[probe]float64 {
 // People report and undo at random on two pods, between good mail. A twin site only gets the reports that last.
 func TestUndoneReportsWereNeverMade(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "it takes turns between its pods")
 	for seed := range uint64(seedsOfUndo) {
 		deeds := makeDeeds(rand.New(rand.NewPCG(seed, 64)))
 		trial, site, twin := newHistory(t), newHistory(t), newHistory(t)

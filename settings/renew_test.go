@@ -131,7 +131,6 @@ func answers(s *policy.Snapshot) map[string]string {
 // ones do not change. Some changes bypass Put's checks, as those of two pods at one moment do.
 func TestRenewEqualsPolicy(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "there is one goroutine")
 	shared, steps := 0, 0
 	for seed := range uint64(24) {
 		chance, settings := rand.New(rand.NewPCG(seed, 1)), providerFile(seed%4 == 0)

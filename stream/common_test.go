@@ -123,7 +123,6 @@ func judgeBesideNeighbour(t *testing.T, seed uint64, neighbour policy.Level, cor
 
 func TestNeighbourChangesNoVerdict(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "TestOneNeighbourChangesNoVerdict starts the same goroutines")
 	compareNeighbours(t, 3)
 }
 

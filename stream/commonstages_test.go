@@ -85,7 +85,6 @@ func isBlamed(t *testing.T, settings func(*policy.Settings)) bool {
 
 func TestNeighbourBlamesNobodyAtAnyStage(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "TestNeighbourBlamesNobody starts the same goroutines")
 	checkBlame(t, 1)
 }
 

@@ -241,7 +241,6 @@ func playListSite(t *testing.T, site listSite, r *rand.Rand) (got []string, ques
 
 func TestListsFirstChangesNoVerdict(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "TestListsFirstAtSomeSites starts the same goroutines")
 	compareListSites(t, 150)
 }
 

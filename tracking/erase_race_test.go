@@ -158,7 +158,6 @@ func TestErasedSubjectsStayErasedInAHandOver(t *testing.T) {
 // With -v it prints the cost.
 func TestErasureReadsItsTenantsGroups(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "smaller tests regroup and erase with the detector")
 	const n = 100_000
 	d := newDepot("eu")
 	l := podOn(atNoon(), d)

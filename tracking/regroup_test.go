@@ -76,7 +76,6 @@ func TestTenantReadsItsGroup(t *testing.T) {
 
 func TestRegroupingIsKilledAtEachStep(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "TestTenantReadsItsGroup regroups with the detector")
 	const n = 2500
 	for steps, done := 0, false; !done; steps++ {
 		d := newDepot("eu")

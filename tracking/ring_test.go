@@ -57,7 +57,6 @@ func TestOutcomeComesBack(t *testing.T) {
 // At least 300,000 ordinary outcomes must fit into 64 MiB.
 func TestMemory(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "there is one goroutine")
 	const wanted = 300_000
 	r := New(Config{Now: func() time.Time { return noon }})
 	for n := range wanted {

@@ -28,7 +28,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0   # .ci/fuzz compares with the last release
           persist-credentials: false
       - name: Let root read the runner's checkout
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"

@@ -36,6 +36,13 @@ func makeFeed(t *testing.T, spam, ham map[string]string) (settings, said string)
 	return makeFeedWith(t, pair, spam, ham)
 }
 
+// makeFixedPair returns keys for a test in which a changed copy must match. The key seeds the sketches, which estimate
+// how alike two texts are, and one key in a hundred misses such a copy.
+func makeFixedPair() assemble.KeyPair {
+	key, encode := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), base64.StdEncoding.EncodeToString
+	return assemble.KeyPair{Secret: encode(key.Seed()), Public: encode(key.Public().(ed25519.PublicKey))}
+}
+
 func makeFeedWith(t *testing.T, pair assemble.KeyPair, spam, ham map[string]string) (settings, said string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -60,10 +67,7 @@ func TestFeed(t *testing.T) {
 	for i, news := range []string{"Who has a saddle for a Dutch one?", "Mine has lost its bell, and so has the neighbour's.", "The tour begins at nine."} {
 		ham[fmt.Sprint(i)] = strings.Replace(withText(news+footer), "sender.test", fmt.Sprintf("member%d.test", i), 1)
 	}
-	// The key seeds the sketches, which estimate how alike two texts are. One key in a hundred misses "changed".
-	key, encode := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), base64.StdEncoding.EncodeToString
-	pair := assemble.KeyPair{Secret: encode(key.Seed()), Public: encode(key.Public().(ed25519.PublicKey))}
-	settings, said := makeFeedWith(t, pair, map[string]string{
+	settings, said := makeFeedWith(t, makeFixedPair(), map[string]string{
 		"1": withText(spamText), "again": withText(spamText), "list": withText("Buy pills from us, they are cheap and nobody asks." + footer),
 	}, ham)
 	if !strings.HasPrefix(said, "2 campaigns, 0 of them disputed") {
@@ -114,7 +118,7 @@ func TestFeedMistakes(t *testing.T) {
 // The running program refuses mail of a feed's campaigns, and the log names the campaign.
 func TestFeedRefuses(t *testing.T) {
 	smtptest.CheckLeaks(t)
-	settings, _ := makeFeed(t, map[string]string{"1": withText(spamText)}, nil)
+	settings, _ := makeFeedWith(t, makeFixedPair(), map[string]string{"1": withText(spamText)}, nil)
 	s := startStandIn(t, "hostname: mx.test\nlisteners: [{address: \"127.0.0.1:0\"}]\nauth: {enabled: false}\n"+
 		"routes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n"+settings)
 	reply, rec := s.send(t, withText(spamText+" God bless you."))

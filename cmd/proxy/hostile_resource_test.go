@@ -103,7 +103,6 @@ func messageHeap(size int) uint64 { return 160<<20 + 2*uint64(size) }
 // after the other: a limit is reported, and memory stays bounded.
 func TestHostileResources(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine, and minutes of packing")
 	smtptest.CheckLeaks(t)
 	meter := &heapMeter{}
 	s := newHostileScanner(t, fakeEngines(t), filter.Entry{Module: meter})
@@ -136,7 +135,6 @@ const flipsPerCase = 20
 // TestHostileDamaged cuts and changes every case at random: no module may fail.
 func TestHostileDamaged(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one message after the other, as in TestHostileLive")
 	smtptest.CheckLeaks(t)
 	s := newHostileScanner(t, nil)
 	random := rand.New(rand.NewPCG(1, 2)) // the same each time
@@ -176,7 +174,7 @@ const (
 // TestHostileAtOnce sends 200 hostile messages at once: memory stays within the
 // common limit, and good mail passes.
 func TestHostileAtOnce(t *testing.T) {
-	smtptest.Slow(t)
+	smtptest.SlowRaced(t)
 	smtptest.CheckLeaks(t)
 	meter := &heapMeter{}
 	f := startFront(t, nil, 256<<10, func(s *stream.Setup) { s.Limits.Memory = sharedMemory }, filter.Entry{Module: meter})

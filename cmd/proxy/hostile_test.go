@@ -318,7 +318,7 @@ func (f *front) send(t testing.TB, message []byte) string {
 // beyond it, the outcome is that of the scan, and no server commits what is
 // refused (I2).
 func TestHostileLive(t *testing.T) {
-	smtptest.Slow(t)
+	smtptest.SlowRaced(t)
 	smtptest.CheckLeaks(t)
 	for i, window := range []struct {
 		name string

@@ -12,7 +12,6 @@ import (
 // all of it is delivered as it is.
 func TestOrdinaryScan(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one message after the other, as in TestHostileLive")
 	smtptest.CheckLeaks(t)
 	s := newHostileScanner(t, fakeEngines(t))
 	for _, c := range hostile.Ordinary() {

@@ -14,6 +14,9 @@ import (
 	"sluice/internal/testkit/smtptest"
 )
 
+// fixedSeed is for a single pod at which a changed copy must match. Without a secret it draws the seed of its fingerprints.
+const fixedSeed = "cluster: {secret: ssssssssssssssssssssssssssssssss}\n"
+
 // changedLure is lure with other words in some places.
 var changedLure = strings.NewReplacer("customer", "friend", "yesterday", "today", "small", "tiny", "twice", "once").Replace(lure) +
 	"This text was put behind it, so that nobody knows it again.\r\n"
@@ -102,7 +105,7 @@ func TestReportByMail(t *testing.T) {
 	}
 	defer up.Close()
 	names := smtptest.StartDNS(t, `news.test. 60 IN TXT "v=spf1 ip4:127.0.0.1 -all"`, `y.test. 60 IN TXT "v=spf1 ip4:127.0.0.1 -all"`)
-	members, files := clusterConfigs(t, 1, up.Addr(), fmt.Sprintf("dns: {servers: [%q]}\nreports: {spam: spam@report.test, ham: ham@report.test, traps: [old@y.test]}\n", names.Addr))
+	members, files := clusterConfigs(t, 1, up.Addr(), fixedSeed+fmt.Sprintf("dns: {servers: [%q]}\nreports: {spam: spam@report.test, ham: ham@report.test, traps: [old@y.test]}\n", names.Addr))
 	text, err := os.ReadFile(files[0])
 	if err != nil {
 		t.Fatal(err)
@@ -151,7 +154,7 @@ func TestReportByMail(t *testing.T) {
 
 // TestReportFolder: all messages in a user's Junk folder count as the word of one user.
 func TestReportFolder(t *testing.T) {
-	members, files := clusterConfigs(t, 1, "127.0.0.1:9", "")
+	members, files := clusterConfigs(t, 1, "127.0.0.1:9", fixedSeed)
 	pods := startPods(t, files)
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "1"), strings.ReplaceAll(mailOf("a@x.test", "1", lure), "\r\n", "\n"))

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/smtp"
 	"net/textproto"
 	"strings"
@@ -75,6 +74,7 @@ func TestI1RollingRestart(t *testing.T) {
 	var mu sync.Mutex
 	var all []*posting
 	var senders sync.WaitGroup
+	balancer, killer := smtptest.Chance(t), smtptest.Chance(t)
 	for range 3 {
 		senders.Go(func() {
 			for pause := time.NewTicker(10 * time.Millisecond); ; <-pause.C { // 300 messages/s at most
@@ -88,7 +88,7 @@ func TestI1RollingRestart(t *testing.T) {
 				all = append(all, d)
 				mu.Unlock()
 				for began := time.Now(); !d.taken && d.refused == "" && time.Since(began) < patience; {
-					d.try(members[rand.IntN(len(members))].smtp)
+					d.try(members[balancer.IntN(len(members))].smtp)
 				}
 			}
 		})
@@ -106,7 +106,7 @@ func TestI1RollingRestart(t *testing.T) {
 	gentle := len(all)
 	mu.Unlock()
 	for range 3 {
-		restart(rand.IntN(len(pods)), syscall.SIGKILL)
+		restart(killer.IntN(len(pods)), syscall.SIGKILL)
 	}
 	close(stop)
 	senders.Wait()

@@ -169,7 +169,6 @@ func listSurroundings(t *testing.T, dir string) map[string]string {
 // the first text of each name.
 func TestNoSettingQuotesASecret(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine loads 16,000 files")
 	t.Parallel()
 	dir := t.TempDir()
 	surroundings, all := listSurroundings(t, dir), listPlanted()

@@ -33,7 +33,6 @@ func (f *namedFiles) Close(p *mime.Part) {
 // Each file of the hostile and the ordinary cases has the same verdict inside one or two signatures, in pieces of any size.
 func TestSignatureKeepsVerdict(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one message after the other, as in TestHostileLive")
 	files := &namedFiles{content: map[*mime.Part][]byte{}}
 	collect := func(message []byte) {
 		if len(message) < 100<<10 {

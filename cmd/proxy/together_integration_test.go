@@ -21,20 +21,19 @@ var peerRows = []togetherRow{
 	{"directory", (*together).followDirectory},
 }
 
-// togetherWays are the ways in which pods share data, each with its Redis. Nil: they are a mesh.
-var togetherWays = map[string]*smtptest.RedisSetup{"mesh": nil, "redis": {}, "sentinel": {Sentinel: true}, "cluster": {Shards: 3}}
-
-// TestPodsTogetherWithPeers runs all rows in all ways. Unlike in TestPodsTogether, the pods that stop have what all earlier rows left.
 func TestPodsTogetherWithPeers(t *testing.T) {
+	runWays(t, map[string]*smtptest.RedisSetup{"mesh": nil, "redis": {}})
+}
+
+// runWays runs all rows for some ways in which pods share data, each with its Redis. Nil: they are a mesh. Unlike in
+// TestPodsTogether, the pods that stop have what all earlier rows left.
+func runWays(t *testing.T, ways map[string]*smtptest.RedisSetup) {
 	smtptest.Long(t)
 	t.Parallel()
 	var all sync.WaitGroup // they mostly wait, so they share one of the places for parallel tests
-	for way, setup := range togetherWays {
+	for way, setup := range ways {
 		all.Go(func() {
 			t.Run(way, func(t *testing.T) {
-				if way == "sentinel" || way == "cluster" {
-					smtptest.Unraced(t, "only package cluster differs from one server, and it has its own tests")
-				}
 				rows := slices.Concat(togetherRows...)
 				if setup == nil {
 					runRows(t, nil, slices.Insert(rows, len(rows)-1, peerRows...))

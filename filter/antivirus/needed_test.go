@@ -272,7 +272,6 @@ func TestNeededParts(t *testing.T) {
 // there is no room to wait, all parts are scanned.
 func TestNeededLate(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "much to decompress, and TestNeededBeyond starts the same goroutines")
 	smtptest.CheckLeaks(t)
 	var b strings.Builder
 	for random := range slices.Chunk(pattern(maxHeld/20), 10) { // compresses quickly, but not like a bomb

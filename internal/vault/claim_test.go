@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,17 +17,18 @@ import (
 )
 
 func TestThreePodsDeliverEachEntryOnce(t *testing.T) {
-	smtptest.Slow(t)
+	smtptest.SlowRaced(t)
 	inWorld(t, func(t *testing.T, w *world) {
 		entries := make([]Entry, 600)
 		for i := range entries {
 			entries[i] = w.put(Waiting, ann, strconv.Itoa(i))
 		}
+		chance := smtptest.Chance(t)
 		// Requests overtake each other, and one store fails now and then.
 		for _, s := range w.all {
 			s.Set(func(context.Context, string, string) error {
-				time.Sleep(rand.N(30 * time.Millisecond))
-				if s == w.c && rand.N(10) == 0 {
+				time.Sleep(time.Duration(chance.IntN(30_000)) * time.Microsecond)
+				if s == w.c && chance.IntN(10) == 0 {
 					return storetest.ErrDown
 				}
 				return nil

@@ -160,7 +160,7 @@ func TestCareTendsTheTimeline(t *testing.T) {
 
 // The stores are so slow that care takes hours.
 func TestExpiryIsDoneOnceByAnyNumberOfPods(t *testing.T) {
-	smtptest.Slow(t)
+	smtptest.SlowRaced(t)
 	for _, pods := range []int{1, 10} {
 		inWorld(t, func(t *testing.T, w *world) {
 			perDay := 2000 * pods

@@ -74,9 +74,9 @@ func lines(text string, n int) string {
 }
 
 func TestBase64Long(t *testing.T) {
-	plain := make([]byte, 100_000)
+	plain, random := make([]byte, 100_000), rand.New(rand.NewPCG(1, 0))
 	for i := range plain {
-		plain[i] = byte(rand.Uint32())
+		plain[i] = byte(random.Uint32())
 	}
 	text := stdbase64.StdEncoding.EncodeToString(plain)
 	for _, n := range []int{1, 3, 4, 75, 76, 77, 10_000, len(text)} {

@@ -43,7 +43,6 @@ func samples(t testing.TB) map[Type][]byte {
 // TestTruncated cuts a file of each format at every octet.
 func TestTruncated(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "nothing runs at the same time")
 	checkTruncated(t, 1)
 }
 

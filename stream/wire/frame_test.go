@@ -180,11 +180,7 @@ func eachString(n int, alphabet string, f func(p []byte)) {
 // way.
 func TestFramerExhaustive(t *testing.T) {
 	smtptest.Slow(t)
-	longest := 7 // an end of data, and an octet on either side
-	if smtptest.Race {
-		longest = 6 // under the race detector, which finds nothing in one goroutine
-	}
-	checkFramerCuts(t, longest)
+	checkFramerCuts(t, 7) // an end of data, and an octet on either side
 }
 
 func TestFramerShortStrings(t *testing.T) {
@@ -215,11 +211,7 @@ func checkFramerCuts(t *testing.T, longest int) {
 // arithmetic.
 func TestFramerExhaustiveInside(t *testing.T) {
 	smtptest.Slow(t)
-	longest := 4
-	if smtptest.Race {
-		longest = 3
-	}
-	checkFramerInside(t, longest)
+	checkFramerInside(t, 4)
 }
 
 func checkFramerInside(t *testing.T, longest int) {

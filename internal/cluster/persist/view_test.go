@@ -211,7 +211,7 @@ func inForce(v *View) map[string]string {
 
 // Whatever fails, a pod that rejects mail never goes back on a change, gets each as soon as it can, and the store loses none.
 func TestI4RandomFaults(t *testing.T) {
-	smtptest.Slow(t)
+	smtptest.SlowRaced(t)
 	seeds := []uint64{45, 67, 155, 172, 306, 359, 426, 436, 480, 516} // these have found faults
 	for seed := range uint64(40) {
 		seeds = append(seeds, seed)

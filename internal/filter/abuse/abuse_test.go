@@ -275,7 +275,6 @@ func TestInventedSendersAreNoFlood(t *testing.T) {
 
 func TestMillionSenders(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	heap := func() int64 {
 		var m runtime.MemStats
 		runtime.GC()

@@ -65,7 +65,6 @@ func TestDissenterAloneHasNoScore(t *testing.T) {
 // Too few wrong reports to fail the model still teach it their sender by heart.
 func TestOneTenantsReportsSpareSenderElsewhere(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine teaches and fits")
 	p := newNetwork().add(t)
 	teach(p)
 	for i := range 40 {

@@ -539,7 +539,6 @@ func FuzzAnswer(f *testing.F) {
 // The example runs as WebAssembly, with Go's runtime for wasip1.
 func TestGoGuest(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "compiling 3 MB of WebAssembly takes ten times as long")
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "cards.wasm")
 	build := exec.Command("go", "build", "-o", file, "../../../examples/cards")

@@ -27,7 +27,6 @@ func TestShippedModelHasTheWrittenLanguages(t *testing.T) {
 // Good mail gets no points in languages that a model has never seen, though it has seen their spam.
 func TestLanguagesLeftOut(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	out := strings.Fields("ja de pl ar ko tr vi fr ru uk bg sr el he th hi fa fi hu lt ro sv tl ca sk sl hr")
 	isOut := func(x Example) bool { return slices.Contains(out, x.Language) }
 	var known, unknown []Example

@@ -147,7 +147,6 @@ func TestCases(t *testing.T) {
 
 func TestAnyShareOfMailboxesOrOneServerFails(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	for seed := range 10 * *sites {
 		r := rand.New(rand.NewPCG(uint64(seed), 95))
 		size, pause, isOfServer := []int{3, 5, 12, 40, 200, 5000}[seed%6], rates[r.IntN(2)], r.IntN(4) == 0
@@ -191,7 +190,6 @@ func TestAnyShareOfMailboxesOrOneServerFails(t *testing.T) {
 // Each day some people leave, and at night only they and guessed addresses are sent mail.
 func TestLeaversAreNeverCriticalAndAgeOut(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	for _, size := range []int{30, 200, 5000} {
 		r, s := rand.New(rand.NewPCG(uint64(size), 9)), newFirm(t, size)
 		const perDay = 24 * 12

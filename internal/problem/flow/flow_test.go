@@ -442,7 +442,6 @@ func TestSilence(t *testing.T) {
 
 func TestNeverFlowingWhileMostMailFails(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	texts := []string{"Try later", "Access denied", "Message looks like spam", "Over quota", "<a@b.test>: Recipient address rejected: No", ""}
 	checked := 0
 	for seed := range uint64(300) {
@@ -490,7 +489,6 @@ func TestNeverFlowingWhileMostMailFails(t *testing.T) {
 
 func TestHealthyWeek(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	for seed := range uint64(6) {
 		r, s := rand.New(rand.NewPCG(seed, 7)), newSite(t, 5, 2)
 		perMinute := []float64{0.02, 0.3, 3}[seed%3]

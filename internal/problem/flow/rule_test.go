@@ -79,7 +79,6 @@ func TestServerThatGreylistsEverybody(t *testing.T) {
 
 func TestMillionGuessedAddresses(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	s := newSite(t, 1, 0)
 	s.repeat(30, time.Second, func(i int) { s.sendTo(i%8, delivered) })
 	measure := func() [4]int { return [...]int{s.mailboxes.Len(), s.deferred.Len(), len(s.labels), len(s.places)} }
@@ -152,7 +151,6 @@ func (s *simulation) sendOrdinary() {
 // The test knows only what senders got: a healthy week, and then ten messages that fail in two minutes.
 func TestNoticesFollowWhatSendersGot(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one goroutine")
 	const unreachable = "451 4.4.1 Not reachable"
 	replies := []string{unknown, unreachable, diskFull, denied, overQuota, "554 5.7.1 Recipient address rejected: Access denied", "550 Spam", "450 4.7.1 Greylisted", "451 Nein", "550 5.4.1 x", "421 4.3.2 Closing"}
 	for seed := range *sites {

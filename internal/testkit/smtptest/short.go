@@ -15,9 +15,16 @@ func Long(t testing.TB) {
 	}
 }
 
-// Slow is Long for a test that runs many seeds or cases, or compiles a program: "make test" leaves it to "make slow".
-// The test itself must call it, since .ci/test looks for it there.
+// Slow is Long for a test that runs many seeds or cases, or compiles a program: "make test" leaves it to "make slow",
+// and so does "make race". The test itself must call it, since .ci/test looks for it there.
 func Slow(t *testing.T) {
+	t.Helper()
+	SlowRaced(t)
+	Unraced(t, "it is slow, and not about concurrency")
+}
+
+// SlowRaced is Slow for a test about concurrency, which "make race" runs too.
+func SlowRaced(t *testing.T) {
 	t.Helper()
 	Long(t)
 	if slices.Contains(strings.Split(os.Getenv("SLUICE_SLOW_TESTS"), "|"), t.Name()) {
@@ -29,7 +36,6 @@ func Slow(t *testing.T) {
 func NeedInlining(t *testing.T) {
 	t.Helper()
 	Slow(t)
-	Unraced(t, "it needs inlining")
 }
 
 // Unraced leaves a test out under the race detector, where it takes long or cannot work, and would

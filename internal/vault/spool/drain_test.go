@@ -22,7 +22,7 @@ import (
 var waiting = flag.Int("waiting", 2000, "messages in TestServerDownForADay; with more than the default it also measures memory")
 
 func TestServerDownForADay(t *testing.T) {
-	smtptest.Slow(t)
+	smtptest.SlowRaced(t)
 	testServerDown(t, day, *waiting)
 }
 

@@ -150,7 +150,7 @@ func TestReportProtectsItsReporter(t *testing.T) {
 			ann.see("GET /lists/"+annAtSchool, shown)
 			signIn(t, s.Proxy, "user", bobAtSchool).see("GET /reports", "!"+id)
 
-			for _, end := range []func(){
+			for i, end := range []func(){
 				func() { s.move(again, "ham", annAtSchool) },
 				func() { ann.see("POST /lists/"+annAtSchool+" remove_reported="+id, "Undone", "!"+shown) },
 				func() {
@@ -162,7 +162,7 @@ func TestReportProtectsItsReporter(t *testing.T) {
 				},
 			} {
 				s.move(first, "spam", annAtSchool)
-				again = s.want("reports.sender", farNews, annAtSchool, rand.Uint64())
+				again = s.want("reports.sender", farNews, annAtSchool, uint64(100+i))
 				end()
 				s.want("", farNews, annAtSchool, 1)
 			}

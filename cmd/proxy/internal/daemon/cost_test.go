@@ -46,7 +46,6 @@ const patchShop = "PATCH /settings/tenant:shop "
 
 func TestCostsGrowInProportion(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "one request after the other")
 	for name, requests := range map[string]func(n int) []string{
 		"aliases": func(n int) []string {
 			same := patchShop + `{"aliases": {` + joinEach(n, `"a#@s.test": "u#@s.test"`) + `}}`

@@ -26,7 +26,7 @@ import (
 // A thousand reloads, every second one broken, while sessions read the state:
 // each finds one whole configuration, and the broken ones change nothing.
 func TestReloadUnderLoad(t *testing.T) {
-	smtptest.Slow(t)
+	smtptest.SlowRaced(t)
 	src := goodConfig(t, "limits: {sessions: 1, recipients: 1}\n")
 	p := newTestProgram(t, src)
 	reloads := 1000

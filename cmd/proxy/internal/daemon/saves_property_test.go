@@ -103,9 +103,6 @@ func TestOneChangedFieldLeavesAllOtherValues(t *testing.T) {
 	owners := []string{"tenant:", "tenant:school", "school.test", "group:school/heads", annAtSchool, "bo@school.test"}
 	for seed := range uint64(2) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			if seed > 0 {
-				smtptest.Unraced(t, "the first seed has saved the same fields")
-			}
 			r := rand.New(rand.NewPCG(seed, 0))
 			s := startProvidedSite(t, fmt.Sprintf("%s may: {admins: [lists]}, domain_settings: {school.test: {%s}}, groups: [{%s name: heads, members: [%[4]s]}], mailboxes: {%[4]s: {%s}}, ",
 				randomLevel(r), randomLevel(r), randomLevel(r), annAtSchool, randomLevel(r)), "mailboxes: {bo@school.test: {"+randomLevel(r)+"}}\n")

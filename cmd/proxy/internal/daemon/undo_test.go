@@ -142,7 +142,6 @@ func (p *podPair) listReports() (ids []string) {
 // good mail, and at the end the reports that have lasted.
 func TestUndoneReportsOnTwoPods(t *testing.T) {
 	smtptest.Slow(t)
-	smtptest.Unraced(t, "it takes turns between its pods")
 	site, twin := startPodPair(t), startPodPair(t)
 	people := []string{annAtSchool, bobAtSchool, evaAtFirm}
 	met := map[string]bool{}
