@@ -342,8 +342,9 @@ func (f *following) followDomain(domain string, named bool) {
 	switch {
 	case tenant == "" && !written && !f.file.has(probeOf(domain)): // "*" alone gives it to nobody
 		if own != nil && !own.Left {
-			f.setDeed(domain, own.leave())
-			f.endSessions(domain)
+			d := own.leave()
+			d.Dropped = atOnce
+			f.setDeed(domain, d)
 			f.passages = append(f.passages, tenure.Passage{Event: tenure.Dropped, Domain: domain, From: f.nameOf(own.now().Holder)})
 		}
 		return
@@ -380,7 +381,7 @@ func (f *following) followDomain(domain string, named bool) {
 		f.endSessions(domain)
 		d = d.passTo(holder)
 	}
-	d.Left = false
+	f.endAbsence(domain, d)
 	f.setDeed(domain, d)
 }
 

@@ -9,7 +9,7 @@ const SignedOut = "sign_out"
 const SignOutLife = 365 * 24 * time.Hour
 
 // A SignOut is when the sessions and links of an address were last ended, in microseconds since 1970. 0: never.
-// Each is greater than the one before, whatever the clocks say.
+// Each is greater than the one before, whatever the clocks say. Only that of a domain which returns to the file is taken back.
 type SignOut int64
 
 // Ends reports whether s ends a cookie or a link. known is the SignOut that was in force when that was made, so no
