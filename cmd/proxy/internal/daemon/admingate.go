@@ -47,7 +47,12 @@ func (g adminGate) identifyCaller(r *http.Request) caller {
 	}
 	id, err := findClient()
 	if err != nil {
-		return caller{unknown: err}
+		return caller{unknown: fmt.Errorf("%w. Connect from this host directly, and keep the connection open until the answer has come", err)}
+	}
+	if id.IsOverflow() {
+		// Dovecot's account has this number too. Its reports must pass in a system container, so the id stays.
+		return caller{id: id, unknown: fmt.Errorf("its user namespace shows every unmapped account as %s. "+
+			"Use a listed account that has another number there, or run Sluice outside of the namespace", id)}
 	}
 	return caller{isOperator: id == account.Own() || slices.ContainsFunc(*users, id.Matches), id: id}
 }
@@ -103,7 +108,7 @@ func (g adminGate) forReporters(h http.Handler) http.Handler {
 
 // addAccount returns the request with the caller's account, for the audit trail.
 func (c caller) addAccount(r *http.Request) *http.Request {
-	if c.id == "" {
+	if c.id == "" || c.unknown != nil {
 		return r
 	}
 	return r.WithContext(audit.WithAccount(r.Context(), c.id.Name()))
@@ -112,8 +117,7 @@ func (c caller) addAccount(r *http.Request) *http.Request {
 func (g adminGate) refuseCaller(w http.ResponseWriter, r *http.Request, c caller) {
 	g.site.Trail().Refused(audit.ActorOf(r, site.CommandName), audit.Change{Kind: "command"})
 	if c.unknown != nil {
-		answer(w, http.StatusForbidden, fmt.Sprintf("only the accounts in admin.users may do this, and Sluice cannot tell yours: %v. "+
-			"Connect from this host directly, and keep the connection open until the answer has come", c.unknown))
+		answer(w, http.StatusForbidden, fmt.Sprintf("only the accounts in admin.users may do this, and Sluice cannot tell yours: %v", c.unknown))
 		return
 	}
 	allowed := []string{"the service's own"}
