@@ -12,7 +12,7 @@ import (
 // A signOutPage asks whose sessions and links to end, and says whose were.
 type signOutPage struct {
 	For     string       `json:"for"`
-	Warning string       `json:"warning,omitempty"` // why For may not be the person who was meant
+	Warning string       `json:"warning,omitempty"` // why For may not be the person who was meant, and that a restart undoes it
 	Saved   *web.Note    `json:"-"`
 	Wrong   *web.Failure `json:"-"`
 }
@@ -42,7 +42,8 @@ func (c *Pages) signOutEverywhere(q *web.Call) (any, error) {
 	if note.Text != "" {
 		note.Class = "soon"
 	}
-	return &signOutPage{For: mailbox, Warning: note.Text, Saved: c.gate.Saved(q, note)}, nil
+	saved := c.gate.Saved(q, note)
+	return &signOutPage{For: mailbox, Warning: saved.Text, Saved: saved}, nil
 }
 
 // findPerson follows an address to its mailbox, but stops at the first one that is lent: that may be a leaver's, whose
