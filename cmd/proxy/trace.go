@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"sluice/config"
-	"sluice/internal/parse/indicator"
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/ui/language"
@@ -27,7 +26,7 @@ type traceCommand struct {
 	Next  string   `help:"Continue an earlier search. Give the value that it printed when it stopped." placeholder:"PLACE"`
 	JSON  bool     `help:"Print a JSON object."`
 
-	Contains string `help:"List the mail with a link to this domain, or a file with this SHA-256, even if senders or subjects match too." placeholder:"LINK|SHA256"`
+	Contains string `help:"List the mail with a link to this domain, or a file with this SHA-256. As the text, a bare domain means senders and recipients." placeholder:"LINK|SHA256"`
 
 	Copies string `help:"List the copies of the message with this id, as \"Who else got this?\" in the console does." placeholder:"ID"`
 	copiesFlags
@@ -109,9 +108,6 @@ func (c *traceCommand) Run(a *app) error {
 	if text+c.Contains != "" && found.Read != "" && !c.JSON {
 		// The API words this for mailbox users.
 		fmt.Fprintln(a.stderr, strings.Replace(found.Read, "Searched for mail with the number ", "Searched for mail with the id ", 1))
-	}
-	if _, isNamed := indicator.Read(text); isNamed && found.Copies == nil && !c.JSON {
-		fmt.Fprintln(a.stderr, "To search links and attachments alone, use --contains.")
 	}
 	for _, pod := range found.Pods {
 		if !pod.OK {

@@ -354,6 +354,9 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 		return nil, err
 	}
 	page.Read = page.describe(language.English, now.Location())
+	if q.JSON && page.ContainsPath != "" { // a page has a button for it
+		page.Read += " To search links and attachments, use the parameter contains, or sluice trace --contains."
+	}
 	return page, nil
 }
 

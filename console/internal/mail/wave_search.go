@@ -40,7 +40,7 @@ func moveToContains(fields url.Values) url.Values {
 }
 
 // searchSketches completes the result of a search in the history. If that has no such mail, and the text is a link or a
-// hash, it returns the mail that contains it.
+// hash, it returns the mail that contains it. For a program, a bare domain is no link: it may block all that it is given.
 func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPage, error) {
 	named, isNamed := indicator.Read(s.typed)
 	page.mayBeContent = isNamed || len(s.text.Words) > 0 && !page.reading.namesIDs()
@@ -52,6 +52,8 @@ func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPag
 	page.ContainsPath = pathWith("/mail", fields, "next", "", "skip", "", "open", "")
 	isTab := s.base.Verdict != "" || s.base.Shown != nil || s.base.Would != "" || s.base.Shadow
 	switch {
+	case named.IsPlain && q.JSON:
+		return page, nil
 	case len(page.Mail) > 0, s.base.Next != "", q.Header.Get(refreshField) != "":
 		return page, nil
 	case named.IsPlain && (page.Next != "" || isTab && s.mayFind(q.Context(), page.reading)): // a sender's mail may yet come

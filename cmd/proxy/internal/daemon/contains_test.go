@@ -47,7 +47,15 @@ func TestSearchForLinksAndFiles(t *testing.T) {
 	for range 2 {
 		help := signIn(t, s.Proxy, "helpdesk", "school")
 		help.wantFound("q", "hxxps://www.evil[.]test/x", "ann? bob?")
-		help.wantFound("q", "evil.test", "ann? bob?")
+		help.wantFound("q", "evil[.]test", "ann? bob?")
+		help.wantFound("contains", "evil.test", "ann? bob?")
+		for _, bare := range []string{"evil.test", "promo.evil.test", "evil.test lure.test", "192.0.2.9"} {
+			help.wantFound("q", bare, "")
+			answer := string(help.want(200, "GET /mail?q="+url.QueryEscape(bare)))
+			if !strings.Contains(answer, "links, attachments and most file names were not searched") || !strings.Contains(answer, "--contains") {
+				t.Errorf("q=%s does not say how to search links: %s", bare, answer)
+			}
+		}
 		help.wantFound("q", "192.0.2[.]9", "bob?")
 		help.wantFound("q", "SHA256: "+strings.ToUpper(hashFile("invoice")), "bob")
 		help.wantFound("q", "other.test", "bob?") // a sender comes first
