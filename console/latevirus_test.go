@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,23 +11,84 @@ import (
 	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
 	"sluice/quarantine"
+	"sluice/settings"
 	"sluice/stream/wire"
 	"sluice/tracking"
 )
 
 const lateVirus = "antivirus.infected"
 
+// storeLateVirus puts a message into the vault, in which the scan at a release finds a virus.
+func storeLateVirus(t *testing.T) (*stocked, string) {
+	w, _, id := holdCopy(t, quarantine.InVault)
+	access := vaultaccess.Unwrap(w.desk.Vault)
+	release := access.Release
+	access.Release = func(ctx context.Context, e vault.Entry) (wire.Reply, error) {
+		if !slices.ContainsFunc(e.Card.Findings, func(f vault.Finding) bool { return f.Rule == lateVirus }) {
+			return wire.Reply{}, &vaultaccess.FlaggedError{Rule: lateVirus}
+		}
+		return release(ctx, e)
+	}
+	return w, id
+}
+
+// addInfectedAttempt adds an attempt in which a scanner finds a virus.
+func (w *world) addInfectedAttempt(id string) {
+	o := hold(outcome(time.Minute, "4F4HGT0NQ0YAL.1", "held", "info@partner.test", ann), "Partner Ltd", "Your reward", "attachment.banned", 11)
+	o.Hold, o.Findings, o.To[0].Weight.Least = id, []tracking.Finding{{Rule: lateVirus}}, policy.Quarantine
+	w.ring.Add(o)
+}
+
+func TestProgramsReleaseALateVirusOnlyIfTheySaySo(t *testing.T) {
+	for _, where := range []string{quarantine.InVault, quarantine.AtSender} {
+		for path, fields := range map[string]string{
+			"/quarantine/ID/release": `"rcpt": "` + ann + `"`,
+			"/quarantine":            `"do": "release", "messages": [{"id": "ID", "rcpt": "` + ann + `"}]`,
+		} {
+			w, id := storeLateVirus(t)
+			count := func() int { return len(w.got) }
+			if where == quarantine.AtSender {
+				w, _, id = holdCopy(t, where)
+				w.addInfectedAttempt(id)
+				count = w.countReleases
+			}
+			release := func(who, more string) string {
+				return text(w.as("user", who).send("POST", strings.Replace(path, "ID", id, 1), "{"+strings.Replace(fields, "ID", id, 1)+more+"}"))
+			}
+			const despite = `, "despite_virus": true`
+			for range 2 {
+				release(ann, despite)
+				answer := release("it@school.test", "")
+				wantTexts(t, answer, []string{"a virus", "despite_virus"})
+				if hasFailed := strings.Contains(answer, `"failed"`) || strings.Contains(answer, `"error"`); !hasFailed || count() > 0 {
+					t.Fatalf("%s, %s: released, with %s", where, path, answer)
+				}
+			}
+			if answer := release("it@school.test", despite); count() != 1 {
+				t.Errorf("%s, %s: not released, with %s", where, path, answer)
+			}
+		}
+	}
+}
+
+func TestVirusInTheFirstKnownAttemptIsLateOnlyAfterARelease(t *testing.T) {
+	for _, wasReleased := range []bool{false, true} {
+		w, _, _ := holdCopy(t, quarantine.AtSender)
+		id := policy.HoldKey("info@partner.test", "another")
+		if wasReleased {
+			if err := w.desk.Records.Put(t.Context(), ann, settings.Change{Owner: ann, Kind: settings.Release, Name: id, Value: "yes"}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.addInfectedAttempt(id)
+		answer := text(w.as("user", "it@school.test").send("POST", "/quarantine/"+id+"/release", `{"rcpt":"`+ann+`"}`))
+		wantTexts(t, answer, []string{map[bool]string{false: `"released"`, true: "despite_virus"}[wasReleased]})
+	}
+}
+
 func TestOnlyWarnedStaffDeliverWhatIsFlaggedAtItsRelease(t *testing.T) {
 	for _, path := range []string{"/quarantine", "/mail?open=4F4HGT0NQ0Y9L.1"} {
-		w, _, id := holdCopy(t, quarantine.InVault)
-		access := vaultaccess.Unwrap(w.desk.Vault)
-		release := access.Release
-		access.Release = func(ctx context.Context, e vault.Entry) (wire.Reply, error) {
-			if !slices.ContainsFunc(e.Card.Findings, func(f vault.Finding) bool { return f.Rule == lateVirus }) {
-				return wire.Reply{}, &vaultaccess.FlaggedError{Rule: lateVirus}
-			}
-			return release(ctx, e)
-		}
+		w, id := storeLateVirus(t)
 		user, staff, deliver := w.as("user", ann), w.as("user", "it@school.test"), "/quarantine/"+id+"/release"
 		wantTexts(t, text(user.press(deliver, "rcpt", ann)), []string{"a virus", "Ask for this message"})
 		wantTexts(t, text(user.press(deliver, "rcpt", ann)), []string{"You have asked"})
@@ -43,15 +105,13 @@ func TestOnlyWarnedStaffDeliverWhatIsFlaggedAtItsRelease(t *testing.T) {
 
 func TestOlderPageForgivesNoVirus(t *testing.T) {
 	w, _, id := holdCopy(t, quarantine.AtSender)
-	o := hold(outcome(time.Minute, "4F4HGT0NQ0YAL.1", "held", "info@partner.test", ann), "Partner Ltd", "Your reward", "attachment.banned", 11)
-	o.Hold, o.Findings, o.To[0].Weight.Least = id, []tracking.Finding{{Rule: lateVirus}}, policy.Quarantine
-	w.ring.Add(o)
+	w.addInfectedAttempt(id)
 	staff := w.as("user", "it@school.test")
 	page := text(staff.press("/quarantine", "do", "release", "id", id+" "+ann, "warned", id))
 	if wantTexts(t, page, []string{"a virus", "Open the message"}); w.countReleases() > 0 {
 		t.Error("a warning of phishing has released a virus")
 	}
-	if staff.send("POST", "/quarantine/"+id+"/release", `{"rcpt":"`+ann+`"}`); w.countReleases() != 1 {
+	if staff.send("POST", "/quarantine/"+id+"/release", `{"rcpt":"`+ann+`", "despite_virus": true}`); w.countReleases() != 1 {
 		t.Error("a program cannot release it")
 	}
 }

@@ -13,7 +13,7 @@ import (
 const flaggedBy = "flagged by"
 
 // addFlags lets the rules in the record of a stopped release hold a stored message, as if they had matched when it came.
-// Only staff can release it then, and the scan at that release ignores these rules.
+// Only staff can release it then, with Options.DespiteVirus. The scan at that release ignores these rules.
 func (h *Held) addFlags(release string) {
 	rules, isFlagged := strings.CutPrefix(release, flaggedBy)
 	if !isFlagged || h.entry == nil {
@@ -23,8 +23,13 @@ func (h *Held) addFlags(release string) {
 	for rule := range strings.FieldsSeq(rules) {
 		h.Rule, e.Card.Findings = rule, append(slices.Clip(e.Card.Findings), vault.Finding{Module: "antivirus", Rule: rule})
 	}
-	h.entry, h.ByRule, h.scanned = &e, true, rules
+	h.entry, h.ByRule, h.scanned, h.hasLateVirus = &e, true, rules, true
 	h.explain(findingsOf(&e.Card))
+}
+
+// hasVirusBeyond reports whether a virus scanner holds the message by a rule that is not among those known earlier.
+func (h *Held) hasVirusBeyond(known string) bool {
+	return slices.Contains(strings.Fields(h.scanned), h.Rule) && !slices.Contains(strings.Fields(known), h.Rule)
 }
 
 // saveFlag records that a rule has stopped the release of a stored message, and says why.
@@ -36,5 +41,5 @@ func saveFlag(h Held, rule string, save func([]settings.Change) error) (Answer, 
 		}
 	}
 	h.addFlags(release.Value)
-	return Answer{State: h.State, Reply: "It is still held. " + h.Reason, Failed: true}, nil
+	return Answer{State: h.State, Reply: sayStillHeld + h.Reason, Failed: true}, nil
 }

@@ -60,7 +60,7 @@ func TestOnlyStaffReleaseAVirusThatWasFoundSince(t *testing.T) {
 	})
 	to, _ := policy.ParseMailbox(ann)
 	for _, isStaff := range []bool{false, true} {
-		a, err := d.Decide(t.Context(), Person{Staff: isStaff}, ann, id, settings.Release, Options{})
+		a, err := d.Decide(t.Context(), Person{Staff: isStaff}, ann, id, settings.Release, Options{DespiteVirus: true})
 		h, _ := d.Get(t.Context(), ann, id)
 		if err != nil || h.State != a.State || (h.State == Released) != isStaff || people.ReleasedDespite(to, id, rule) != isStaff {
 			t.Errorf("staff %t: %+v, then %s, %v", isStaff, a, h.State, err)

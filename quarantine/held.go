@@ -72,6 +72,8 @@ type Held struct {
 	standing tenure.Standing
 	content  uint32 // tracking.Outcome.Content
 	scanned  string // the antivirus rules, each after a space, that a release by staff forgives
+	// hasLateVirus is true if it is held for a virus that no scanner found when it arrived.
+	hasLateVirus bool
 
 	withheld float64 // these two are of policy.Weight
 	sure     bool

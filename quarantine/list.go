@@ -357,6 +357,7 @@ func (r *rows) add(o *tracking.Outcome, place int) {
 	case again:
 		r.all[first].Time, r.all[first].Expires = h.Time, h.Expires
 		r.all[first].LastAttempt = later(r.all[first].LastAttempt, h.LastAttempt)
+		r.all[first].hasLateVirus = r.all[first].hasVirusBeyond(h.scanned)
 	default:
 		if h.Where == "" {
 			h.Where = r.desk.mailboxOf(h.Rcpt)
@@ -389,6 +390,9 @@ func (d *Desk) isHeld(h *Held) bool {
 	release, released := d.Records.Get(h.Rcpt, settings.Release, h.ID)
 	_, asked := d.Records.Get(h.Rcpt, settings.Ask, h.ID)
 	h.addFlags(release.Value)
+	if released && h.hasVirusBeyond(release.Value) { // the history may have lost the attempts before that release
+		h.hasLateVirus = true
+	}
 	listing := d.listed(h)
 	h.known = h.known || listing == policy.Allowed
 	switch {

@@ -17,8 +17,13 @@ type Person struct {
 	Staff bool
 }
 
-// Options say whether to put the message's sender on one of the mailbox's lists.
-type Options struct{ Allow, Block bool }
+// Options go with a decision.
+type Options struct {
+	// Allow and Block put the message's sender on one of the mailbox's lists.
+	Allow, Block bool
+	// DespiteVirus lets staff release a message in which a scanner has found a virus since it arrived.
+	DespiteVirus bool
+}
 
 // Replies to people who have decided.
 const (
@@ -31,6 +36,8 @@ const (
 	sayDeleted   = "Its sender will be told in some days that it did not arrive."
 	sayGone      = "It will not be delivered."
 	sayRemoved   = "It had been delivered, and is no longer kept here."
+	sayStillHeld = "It is still held. "
+	sayLateVirus = " That was found after it arrived. To release it all the same, set despite_virus, or give the command --despite-virus."
 	sayUnlisted  = " Its sender has no address that is his alone and stays the same, so it cannot be put on a list."
 	sayForged    = " Somebody else may have sent it under this name, so its sender cannot be put on a list."
 	sayNoSpam    = " It was not held as spam, so its sender was not put on a list."
@@ -44,7 +51,7 @@ type Answer struct {
 	Reply string `json:"reply"` // for the person
 	// Entry is the address or domain that was added to the mailbox's lists, if any.
 	Entry string `json:"entry,omitempty"`
-	// Failed is true if a message from the vault was to be delivered, and is still held.
+	// Failed is true if a message was to be released, and is still held.
 	Failed bool `json:"failed,omitempty"`
 }
 
@@ -71,6 +78,9 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 			return Answer{State: h.State, Reply: sayElsewhere}, nil
 		}
 		what = settings.Ask
+	}
+	if what == settings.Release && h.hasLateVirus && h.State != Released && !o.DespiteVirus {
+		return Answer{State: h.State, Reply: sayStillHeld + h.Reason + sayLateVirus, Failed: true}, nil
 	}
 	switch {
 	case what == settings.Release && h.entry != nil:

@@ -144,12 +144,15 @@ func (c *heldShowCommand) Run(a *app) error {
 }
 
 type heldReleaseCommand struct {
-	ID    string `arg:"" help:"The id of the message, as \"sluice quarantine list\" prints it."`
-	Allow bool   `help:"Also allow this sender from now on."`
+	ID           string `arg:"" help:"The id of the message, as \"sluice quarantine list\" prints it."`
+	Allow        bool   `help:"Also allow this sender from now on."`
+	DespiteVirus bool   `help:"Release it even if the quarantine shows a virus that was found after it arrived."`
 	heldFlags
 }
 
-func (c *heldReleaseCommand) Run(a *app) error { return c.decide(a, c.ID, "release", c.Allow, false) }
+func (c *heldReleaseCommand) Run(a *app) error {
+	return c.decide(a, c.ID, "release", heldDecision{Allow: c.Allow, DespiteVirus: c.DespiteVirus})
+}
 
 type heldDeleteCommand struct {
 	ID    string `arg:"" help:"The id of the message, as \"sluice quarantine list\" prints it."`
@@ -157,20 +160,26 @@ type heldDeleteCommand struct {
 	heldFlags
 }
 
-func (c *heldDeleteCommand) Run(a *app) error { return c.decide(a, c.ID, "delete", false, c.Block) }
+func (c *heldDeleteCommand) Run(a *app) error {
+	return c.decide(a, c.ID, "delete", heldDecision{Block: c.Block})
+}
+
+// A heldDecision is the request that releases or deletes a message for one mailbox.
+type heldDecision struct {
+	Rcpt         string `json:"rcpt"`
+	Allow        bool   `json:"allow"`
+	Block        bool   `json:"block"`
+	DespiteVirus bool   `json:"despite_virus,omitempty"` // a running 0.9.0 refuses the field
+}
 
 // decide releases or deletes a message for every mailbox that it is held for.
-func (f *heldFlags) decide(a *app, id, act string, allow, block bool) error {
+func (f *heldFlags) decide(a *app, id, act string, in heldDecision) error {
 	all, err := f.held(a, id)
 	if err != nil {
 		return err
 	}
 	for _, h := range all {
-		in := struct {
-			Rcpt  string `json:"rcpt"`
-			Allow bool   `json:"allow"`
-			Block bool   `json:"block"`
-		}{h.Rcpt, allow, block}
+		in.Rcpt = h.Rcpt
 		var said quarantine.Answer
 		body, err := f.api(a, http.MethodPost, "/quarantine/"+url.PathEscape(id)+"/"+act, nil, in, &said)
 		if err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -142,4 +143,24 @@ func TestHeldCommandsWarnOfPhishing(t *testing.T) {
 	admin := " --admin " + server.Listener.Addr().String()
 	wantCommand(t, "quarantine show lure"+admin, exitDone, reason, "")
 	wantCommand(t, "quarantine list"+admin, exitDone, "held. This may be phishing.\nnews", "")
+}
+
+func TestSignOutWithoutAStoreSaysHowLongItLasts(t *testing.T) {
+	h := startHost(t, goodConfig(t, storeSecret))
+	code, out, errs := command(t, "", "console", "--admin", h.admin, "--sign-out", "b@y.test")
+	if code != exitDone || !strings.Contains(out, "Warning: This lasts until Sluice has stopped") {
+		t.Errorf("%d: %s%s", code, out, errs)
+	}
+}
+
+// A running 0.9.0 refuses a request with the field.
+func TestReleaseCommandMentionsAVirusOnlyWithItsFlag(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		request, _ := io.ReadAll(r.Body)
+		fmt.Fprintf(w, `{"held": [{"id": "one", "rcpt": "ann@y.test"}], "reply": %q}`, request)
+	}))
+	defer server.Close()
+	release := "quarantine release one --admin " + server.Listener.Addr().String()
+	wantCommand(t, release, exitDone, `"block":false}`, "")
+	wantCommand(t, release+" --despite-virus", exitDone, `"despite_virus":true}`, "")
 }

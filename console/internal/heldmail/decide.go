@@ -30,6 +30,9 @@ func (c *Pages) Treat(q *web.Call, rcpt, id, act string, o quarantine.Options) (
 		told := &web.Failure{Status: http.StatusConflict, Text: held.Reason + " Open the message if you still want it."}
 		return held, quarantine.Answer{}, errors.Join(ErrUnwarned, told)
 	}
+	if !q.JSON {
+		o.DespiteVirus = isWarned(q, held)
+	}
 	answer, err := mail.decide(q, held, act, o)
 	if answer.Failed { // a virus scanner may hold it now
 		if now, err := mail.Get(q.Context(), rcpt, held.ID); err == nil {
@@ -90,13 +93,17 @@ func NameWarning(h quarantine.Held) (name string) {
 
 // lacksWarning reports whether a form would release a virus, or a copy of what staff have reported, without having warned of
 // it: its page is older than that news, or is a list that could not look the message up. Programs get the warning as a
-// field, and are not held up.
+// field, and have despite_virus in place of warned.
 func (c *Pages) lacksWarning(q *web.Call, h quarantine.Held) bool {
 	if q.JSON || h.State == quarantine.Released || c.Asks(q.Who, h) {
 		return false
 	}
-	isWarned := slices.Contains(q.PostForm["warned"], NameWarning(h)) || q.URL.Query().Get("warned") == NameWarning(h)
-	return !isWarned && (IsFlagged(h) || account.WarnsOfReport(h.Reason))
+	return !isWarned(q, h) && (IsFlagged(h) || account.WarnsOfReport(h.Reason))
+}
+
+// isWarned reports whether a form comes from a page that has shown a message's present warning.
+func isWarned(q *web.Call, h quarantine.Held) bool {
+	return slices.Contains(q.PostForm["warned"], NameWarning(h)) || q.URL.Query().Get("warned") == NameWarning(h)
 }
 
 // NotSaved returns what to tell somebody whose decision was not saved, because the message could not

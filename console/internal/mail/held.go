@@ -201,11 +201,13 @@ type treatment struct {
 	Rcpt  string `json:"rcpt"`
 	Allow bool   `json:"allow"` // and allow its sender from now on
 	Block bool   `json:"block"` // and block its sender from now on
+
+	DespiteVirus bool `json:"despite_virus"`
 }
 
 // treatHeld releases a held message, asks staff to release it, or deletes it.
 func (c *Pages) treatHeld(q *web.Call) (any, error) {
-	in := treatment{q.Form("rcpt"), q.Form("allow") != "", q.Form("block") != ""}
+	in := treatment{Rcpt: q.Form("rcpt"), Allow: q.Form("allow") != "", Block: q.Form("block") != ""}
 	if err := q.Input(&in); err != nil {
 		return nil, err
 	}
@@ -214,7 +216,7 @@ func (c *Pages) treatHeld(q *web.Call) (any, error) {
 		return nil, err
 	}
 	act := q.PathValue("act")
-	held, answer, err := c.held.Treat(q, rcpt, q.PathValue("id"), act, quarantine.Options{Allow: in.Allow, Block: in.Block})
+	held, answer, err := c.held.Treat(q, rcpt, q.PathValue("id"), act, quarantine.Options{Allow: in.Allow, Block: in.Block, DespiteVirus: in.DespiteVirus})
 	if errors.Is(err, heldmail.ErrUnwarned) {
 		return web.Redirect(heldmail.HeldShelf.Link(held)), nil
 	}

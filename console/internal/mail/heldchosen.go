@@ -16,6 +16,8 @@ import (
 type selection struct {
 	Messages []selected `json:"messages"`
 	Do       string     `json:"do"` // a key of heldActs
+
+	DespiteVirus bool `json:"despite_virus"`
 }
 
 type selected struct {
@@ -96,7 +98,7 @@ func (c *Pages) treatSelection(q *web.Call, in selection) (results []treated, do
 	for _, one := range in.Messages {
 		t, err := treated{selected: selected{web.Plain(one.ID), web.Plain(one.Rcpt)}}, down
 		if down == nil {
-			t.held, t.Answer, err = c.treatSelected(q, one, in.Do)
+			t.held, t.Answer, err = c.treatSelected(q, one, in)
 		}
 		if err != nil {
 			t.failed = c.log.FailureOf(err)
@@ -109,20 +111,21 @@ func (c *Pages) treatSelection(q *web.Call, in selection) (results []treated, do
 	return results, down
 }
 
-func (c *Pages) treatSelected(q *web.Call, one selected, do string) (held quarantine.Held, _ *quarantine.Answer, err error) {
+func (c *Pages) treatSelected(q *web.Call, one selected, in selection) (held quarantine.Held, _ *quarantine.Answer, err error) {
 	mailbox, err := c.held.ForWhom(q, one.Rcpt)
-	if err == nil && do == "spam" {
+	if err == nil && in.Do == "spam" {
 		err = c.reportHeld(q, mailbox, one.ID)
 	}
 	if err != nil {
 		return held, nil, err
 	}
-	how := heldActs[do]
+	how := heldActs[in.Do]
+	how.DespiteVirus = in.DespiteVirus
 	held, answer, err := c.held.Treat(q, mailbox, one.ID, how.act, how.Options)
 	switch {
 	case err != nil:
 		return held, nil, err
-	case held.IsStored() && how.act == settings.Release && answer.State != quarantine.Released:
+	case answer.Failed, held.IsStored() && how.act == settings.Release && answer.State != quarantine.Released:
 		return held, nil, &web.Failure{Status: http.StatusConflict, Text: answer.Reply}
 	}
 	return held, &answer, nil
