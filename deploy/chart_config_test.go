@@ -26,47 +26,51 @@ func TestChartGivesEachConfigurationItsOwnConfigMap(t *testing.T) {
 		}
 		m := findConfig(t, objects)
 		names[m.Name] = true
-		checkPrinted(t, "pre-install,pre-upgrade,pre-rollback", m.Annotations["helm.sh/hook"])
+		// Post-renderers miss a hook, and Helm 3 cannot roll back to an object with a resource policy.
+		checkPrinted(t, "map[argocd.argoproj.io/sync-options:PruneLast=true]", m.Annotations)
+		if len(m.Name) == len("mail-config-0123456789ab") {
+			t.Errorf("a hook of chart 1.9.0 can have the name %s", m.Name)
+		}
 	}
 	checkPrinted(t, "3", len(names))
 }
 
-func TestChartKeepsEarlierConfigurationsWhileTheyAreUsed(t *testing.T) {
-	fresh, err := render(several)
-	if err != nil {
-		t.Fatal(err)
-	}
-	current := findConfig(t, fresh)
-	const earlier, text = "mail-config-0123456789ab", "hostname: old.test\n"
-	for _, c := range []struct {
-		name, mounted string
-		pods          int32
-		want          string // the text that is kept, or the hook that deletes it
+func TestChartKeepsThePreviousConfiguration(t *testing.T) {
+	fresh := renderFor(t, several, "", "v1.34.0")
+	earlier := findConfig(t, renderFor(t, one, "", "v1.34.0")).Name
+	const text = "# as a post-renderer has left it\n---\nhostname: old.test\n"
+	owned := map[string]string{"meta.helm.sh/release-name": "mail"}
+	for what, c := range map[string]struct {
+		name, text  string
+		annotations map[string]string
+		isKept      bool
 	}{
-		{"mail", "mail", 2, text},
-		{"mail", "mail", 0, ""},
-		{earlier, earlier, 2, ""},
-		{earlier, earlier, 0, ""},
-		{earlier, "other", 2, "post-upgrade"},
-		{current.Name, "other", 2, ""},
-		{"e" + earlier, "other", 2, ""},
+		"of this chart":          {earlier, text, owned, true},
+		"of chart 1.8.0":         {"mail", text, owned, true},
+		"a hook of chart 1.9.0":  {"mail-config-0123456789ab", text, map[string]string{"helm.sh/hook": "pre-upgrade"}, false},
+		"unchanged":              {findConfig(t, fresh).Name, text, owned, false},
+		"not Helm's":             {"mail", text, nil, false},
+		"a post-renderer's own":  {"mail-generated", text, owned, false},
+		"too large to fit twice": {earlier, strings.Repeat("x", 512<<10+1), owned, false},
+		"deleted":                {earlier, "", nil, false},
 	} {
-		set := &appsv1.ReplicaSet{Spec: appsv1.ReplicaSetSpec{Replicas: &c.pods}}
-		source := &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: c.mounted}}
-		set.Spec.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{ConfigMap: source}}, {Name: "secret"}}
-		live := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: c.name}, Data: map[string]string{"sluice.yaml": text}}
-		objects, err := render(several, set, live, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "empty"}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := ""
-		for _, object := range objects {
-			if m, ok := object.(*corev1.ConfigMap); ok && m.Data["sluice.yaml"] != current.Data["sluice.yaml"] {
-				got += m.Data["sluice.yaml"] + m.Annotations["helm.sh/hook"]
+		t.Run(what, func(t *testing.T) {
+			d := findObject[*appsv1.Deployment](t, "mail", fresh).DeepCopy()
+			d.Spec.Template.Spec.Volumes[0].ConfigMap.Name = c.name
+			meta := metav1.ObjectMeta{Name: c.name, Annotations: c.annotations, Labels: map[string]string{"app.kubernetes.io/component": "proxy", "team": "a"}}
+			previous := &corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{"sluice.yaml": c.text}, Immutable: new(true)}
+			live := namespace{d}
+			if c.text != "" {
+				live = append(live, previous)
 			}
-		}
-		if got != c.want {
-			t.Errorf("%+v: got %q", c, got)
-		}
+			objects, err := render(several, live...)
+			if err != nil || len(objects) > len(fresh) != c.isKept {
+				t.Fatalf("%d objects, and %d at an installation: %v", len(objects), len(fresh), err)
+			}
+			if c.isKept {
+				previous.Labels["app.kubernetes.io/component"] = "previous-config"
+				checkPrinted(t, previous.String(), findObject[*corev1.ConfigMap](t, c.name, objects))
+			}
+		})
 	}
 }

@@ -34,7 +34,7 @@ func (n namespace) GetClientFor(apiVersion, kind string) (dynamic.NamespaceableR
 	return finder{objects: n, kind: kind}, true, nil
 }
 
-// A finder is a client that can only get and list objects of one kind.
+// A finder is a client that can only get objects of one kind.
 type finder struct {
 	dynamic.NamespaceableResourceInterface
 	objects namespace
@@ -53,19 +53,9 @@ func (f finder) Get(_ context.Context, name string, _ metav1.GetOptions, _ ...st
 	return nil, errors.NewNotFound(schema.GroupResource{Resource: f.kind}, name)
 }
 
+// List fails, as the chart must work for a role that may list nothing.
 func (f finder) List(context.Context, metav1.ListOptions) (*unstructured.UnstructuredList, error) {
-	list := &unstructured.UnstructuredList{}
-	for _, object := range f.objects {
-		if reflect.TypeOf(object).Elem().Name() != f.kind {
-			continue
-		}
-		fields, err := kruntime.DefaultUnstructuredConverter.ToUnstructured(object)
-		if err != nil {
-			return nil, err
-		}
-		list.Items = append(list.Items, unstructured.Unstructured{Object: fields})
-	}
-	return list, nil
+	return nil, errors.NewForbidden(schema.GroupResource{Resource: f.kind}, "", nil)
 }
 
 // mountVolumes returns a folder that has the files of the pod's Secrets and of its ConfigMaps with tenants, where the pod has them.

@@ -111,9 +111,12 @@ antivirus: {engines: [{name: clamav, address: "{{ .Release.Name }}-clamd:3310", 
 {{- include "sluice.config" . | nindent 0 }}
 {{- end }}
 
-{{- /* The name of the ConfigMap with that text. Any change to the ConfigMap gives a new name, and so replaces the pods. */}}
+{{- /*
+The name of the ConfigMap with that text. Any change to the ConfigMap gives a new name, and so replaces the pods.
+Names with 12 digits belong to the hooks that chart 1.9.0 leaves behind, which Helm refuses to take over.
+*/}}
 {{- define "sluice.configName" }}
-{{- .Release.Name }}-config-{{ print (include "sluice.file" .) (include "sluice.labels" (list . "proxy")) | sha256sum | trunc 12 }}
+{{- .Release.Name }}-config-{{ print (include "sluice.file" .) (include "sluice.labels" (list . "proxy")) | sha256sum | trunc 10 }}
 {{- end }}
 
 {{- /* The labels of a pod, from the chart's context, a component and further labels. Selectors use only "app", as they cannot be changed. */}}

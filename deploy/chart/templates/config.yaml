@@ -15,16 +15,39 @@
 {{- if gt (len $file) 1048576 }}
 {{- fail "config is larger than the 1 MiB of a ConfigMap: put tenants and routes into tenantConfigMaps, or add tenants by the API" }}
 {{- end }}
-{{- /*
-Old pods need their own ConfigMap to restart after a bad upgrade. It is a hook, as Helm leaves those of earlier revisions
-alone. With "resource-policy: keep" instead, Helm 3 could not roll back to it. earlier-configs.yaml removes them.
-*/}}
+{{- $name := include "sluice.configName" . }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "sluice.configName" . }}
+  name: {{ $name }}
   labels: {{ include "sluice.labels" (list . "proxy") }}
-  annotations: {helm.sh/hook: "pre-install,pre-upgrade,pre-rollback", helm.sh/hook-delete-policy: before-hook-creation}
+  annotations: {argocd.argoproj.io/sync-options: PruneLast=true}   # old pods keep theirs until the new pods are healthy
 data:
   sluice.yaml: |
     {{- $file | nindent 4 }}
+
+{{- /*
+Old pods need their ConfigMap to restart after a bad upgrade, and Helm deletes what a revision leaves out. So it is rendered
+once more. With "resource-policy: keep" instead, Helm 3 could not roll back to it.
+*/}}
+{{- $previous := dict }}
+{{- $ownNames := printf "^%s(-config-[0-9a-f]{10})?$" (regexQuoteMeta .Release.Name) }}
+{{- range lookup "apps/v1" "Deployment" .Release.Namespace .Release.Name | dig "spec" "template" "spec" "volumes" list }}
+{{- $mounted := dig "configMap" "name" "" . }}
+{{- if and (eq .name "config") (ne $mounted $name) (regexMatch $ownNames $mounted) }}
+{{- $previous = lookup "v1" "ConfigMap" $.Release.Namespace $mounted }}
+{{- end }}
+{{- end }}
+{{- /* Helm refuses an object that it does not own. Its record of a revision holds 1 MiB, packed, so a large copy may not fit. */}}
+{{- $isOwned := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $previous) .Release.Name }}
+{{- if and $isOwned (le (dig "data" "sluice.yaml" "" $previous | len) 524288) }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $previous.metadata.name }}
+  {{- /* The copy has passed a post-renderer already. Its own component keeps it from being patched twice. */}}
+  labels: {{ merge (dict "app.kubernetes.io/component" "previous-config") $previous.metadata.labels | toJson }}
+  annotations: {{ toJson $previous.metadata.annotations }}
+{{ pick $previous "data" "binaryData" "immutable" | toYaml }}
+{{- end }}
