@@ -280,7 +280,7 @@ func (l *File) checkRest() {
 		"recipients": {address.Recipients, network.Recipients},
 	} {
 		if a, n := of[0], of[1]; n.Most > 0 && a.Most > n.Most && a.Per <= n.Per {
-			l.warnIneffective("connection.per_address."+key, "%s has no effect: its network may have no more than %s", a, n)
+			l.warnIneffective("connection.per_address."+key, "%s is never reached: its network may have no more than %s", a, n)
 		}
 	}
 	if n := l.Limits.Recipients; n > manyRecipients {

@@ -13,19 +13,19 @@ import (
 // Review returns what lists the settings that are not in force under a policy: l.Policy, or one with people's changes.
 func (l *File) Review(inForce *policy.Snapshot) *ineffective.Review {
 	r := ineffective.NewReview(inForce, reviewedFile{l})
-	r.Relays, r.MayLackDomains = l.Relays(), len(l.Stores) > 0
+	r.Relays, r.MayLackChanges = l.Relays(), len(l.Stores) > 0
 	return r
 }
 
-// noteIneffective lists a setting that no change of people can put in force.
-func (d *decoder) noteIneffective(path, format string, args ...any) {
+// noteIneffective adds a plain note on a setting, and returns its entry.
+func (d *decoder) noteIneffective(path, format string, args ...any) *ineffective.Setting {
 	d.ineffective = append(d.ineffective, ineffective.Setting{Owner: policy.Everybody, Key: path, Path: path, Reason: fmt.Sprintf(format, args...)})
+	return &d.ineffective[len(d.ineffective)-1]
 }
 
 // warnIneffective is noteIneffective with a warning.
 func (l *File) warnIneffective(path, format string, args ...any) {
-	l.noteIneffective(path, format, args...)
-	l.ineffective[len(l.ineffective)-1].IsWarning = true
+	l.noteIneffective(path, format, args...).IsWarning = true
 	l.Warnf(path, format, args...)
 }
 
@@ -86,10 +86,10 @@ func (l reviewedFile) ListOthers(inForce *policy.Snapshot) []ineffective.Setting
 				continue
 			}
 			if above.Shadow && !r.Shadow && l.isSet(itemPath("routes", i)+".shadow") {
-				found.noteIneffective(itemPath("routes", i)+".shadow", ineffective.ModeStaysOn)
+				found.noteIneffective(itemPath("routes", i)+".shadow", ineffective.ModeStaysOn).IsIdle = true
 			}
 			if above.Soft && !r.Soft && l.isSet(itemPath("routes", i)+".soft") {
-				found.noteIneffective(itemPath("routes", i)+".soft", ineffective.ModeStaysOn)
+				found.noteIneffective(itemPath("routes", i)+".soft", ineffective.ModeStaysOn).IsIdle = true
 			}
 		}
 	}

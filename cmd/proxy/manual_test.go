@@ -81,7 +81,7 @@ func TestWholeConfigurationsInPages(t *testing.T) {
 				continue
 			}
 			found = append(found, filepath.Base(path))
-			if code, out, errs := command(t, provideFiles(t, text), "check-config", "--strict", "-"); code != exitDone || strings.Contains(out, "not in force") {
+			if code, out, errs := command(t, provideFiles(t, text), "check-config", "--strict", "-"); code != exitDone || strings.Contains(out, "not in force") || strings.Contains(out, "note: check ") {
 				t.Errorf("%s: exit %d\n%s%s\n%s", path, code, out, errs, text)
 			}
 		}

@@ -77,7 +77,8 @@ func printSiteStatus(w io.Writer, s daemon.SiteStatus) {
 			p.What += " (on " + p.Pod + ")"
 		}
 		fmt.Fprintf(w, "%s [%s] %s\n", p.Severity.Word(), p.Code, p.What)
-		if p.Severity != problem.Advice || p.Code == problem.MailUnrouted || p.Code == problem.SettingIneffective { // these are no mere suggestions
+		isSetting := p.Code == problem.SettingIneffective || p.Code == problem.SettingDoubtful
+		if p.Severity != problem.Advice || p.Code == problem.MailUnrouted || isSetting { // these are no mere suggestions
 			fmt.Fprintf(w, "  %s\n", p.Remedy)
 		}
 	}

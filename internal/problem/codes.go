@@ -74,6 +74,7 @@ const (
 	ShadowMode         Code = "shadow_mode"
 	MailUnrouted       Code = "mail_unrouted"
 	SettingIneffective Code = "setting_ineffective"
+	SettingDoubtful    Code = "setting_doubtful"
 	ConfigAdvice       Code = "config_advice"
 	DKIMPending        Code = "dkim_pending"
 	StoreResealing     Code = "store_resealing"
@@ -148,6 +149,7 @@ var kinds = map[Code]struct {
 	ShadowMode:         {Advice, 0, ""},
 	MailUnrouted:       {Advice, 0, ""}, // strangers can bring it about
 	SettingIneffective: {Advice, 0, ""},
+	SettingDoubtful:    {Advice, 0, ""},
 	ConfigAdvice:       {Advice, 0, ""},
 	DKIMPending:        {Advice, 0, ""},
 	StoreResealing:     {Advice, 0, ""},

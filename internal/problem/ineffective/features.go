@@ -77,7 +77,7 @@ func (r *Review) isOnBelow(f *feature, owner string) bool {
 		r.switchedOn[f.setting] = map[string]bool{}
 		for name := range r.Policy.Owners() {
 			if own, _ := r.Policy.Own(name); own != nil && f.isOn(own) {
-				for _, above := range r.Policy.LevelsOf(name) {
+				for _, above := range r.listLevelsOf(name) {
 					r.switchedOn[f.setting][above] = true
 				}
 			}
@@ -97,7 +97,8 @@ func (l *level) checkGreylist() {
 	}
 	for _, key := range keys {
 		if !l.uses(greylisting) {
-			l.add(key, "has no effect without %s", greylisting.setting).IsWarning = !l.isOnBelow(greylisting, policy.Everybody)
+			s := l.add(key, "has no effect without %s", greylisting.setting)
+			s.IsWarning, s.IsIdle = !l.isOnBelow(greylisting, policy.Everybody), !l.MayLackChanges
 		}
 	}
 }
@@ -110,7 +111,7 @@ func (l *level) isChangedBelow(d direction, rule string) bool {
 	}}, l.widen())
 }
 
-// checkLists lists entries whose rule is off.
+// checkLists lists entries whose rule is off. They may still count: custom rules read the lists, and one list outranks another.
 func (l *level) checkLists() {
 	d := direction{own: l.own, above: l.above}
 	for _, list := range []struct {

@@ -10,7 +10,13 @@ import (
 	"sluice/policy"
 )
 
-const isOverridden = "the file's value is overridden in the console or by the API; reset it there, or write the same in the file"
+const (
+	isOverridden       = "the file's value is overridden in the console or by the API; reset it there, or write the same in the file"
+	isPartlyOverridden = "some or all of " + isOverridden
+)
+
+// mergedKeys are those of which people can override one part, while the file's other parts go on counting.
+var mergedKeys = []string{"aliases", "allow", "attachments", "block", "brand", "groups", "leak.words", "may", "protected_names", "user_rules"}
 
 // checkOverrides lists the file's values for which people have saved others.
 func (l *level) checkOverrides() {
@@ -30,10 +36,15 @@ func (l *level) checkOverrides() {
 	for _, key := range keys {
 		// Setup writes these two, and "Switch protection on" is the intended way to end them.
 		isProtection := l.owner == policy.Everybody && (key == "shadow" || key == "outgoing.shadow")
-		if l.isWritten(key) && !isProtection {
-			l.add(key, isOverridden)
-			l.overridden = append(l.overridden, key)
+		if !l.isWritten(key) || isProtection {
+			continue
 		}
+		if slices.Contains(mergedKeys, strings.TrimPrefix(key, outgoingPrefix)) {
+			l.add(key, isPartlyOverridden)
+		} else {
+			l.add(key, isOverridden).IsIdle = true
+		}
+		l.overridden = append(l.overridden, key)
 	}
 }
 

@@ -9,11 +9,12 @@ import (
 	"sluice/policy"
 )
 
-// checkReach lists settings that apply to no recipient.
+// checkReach lists settings that apply to no recipient. A whole level is never idle: it may still name a contact, or apply
+// to outgoing mail.
 func (l *level) checkReach() {
 	m, isMailbox := l.mailbox()
 	if d := l.own.Digest; d != nil && d.To != "" && !isMailbox {
-		l.add("digest.to", "only a mailbox can have it; write it under mailboxes")
+		l.add("digest.to", "only a mailbox can have it; write it under mailboxes").IsIdle = true
 	}
 	tenant, isTenant := strings.CutPrefix(l.owner, policy.TenantOwner)
 	domain := policy.DomainOf(l.owner)
@@ -25,7 +26,7 @@ func (l *level) checkReach() {
 	case l.written == nil: // the API may add its domain next, or has removed it on purpose
 	case isTenant && tenant != "" && len(l.Policy.DomainsOf(tenant)) == 0 && !reflect.ValueOf(l.own).Elem().IsZero():
 		l.add("", "the tenant has no domain; give it domains, or name it as a route's tenant")
-	case l.hasDomain() && !policy.IsPattern(domain) && !l.MayLackDomains && l.Policy.Route(domain) == nil:
+	case l.hasDomain() && !policy.IsPattern(domain) && !l.MayLackChanges && l.Policy.Route(domain) == nil:
 		l.add("", "no route takes mail for %s; add it to a route's domains", domain)
 	}
 	if isMailbox && l.Policy.Scope(m).Postmaster() {

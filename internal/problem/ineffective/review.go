@@ -1,4 +1,4 @@
-// Package ineffective lists the settings that are written, but not in force.
+// Package ineffective lists the settings that are not in force, and those that may not do what was meant.
 //
 // It reads the levels of a policy, so it judges the configuration file and people's changes alike. It changes no
 // setting's meaning.
@@ -22,7 +22,16 @@ type Setting struct {
 	Reason string // with what to write instead
 	// IsWarning is set if it fails "check-config --strict". A file that has passed must keep passing, so new entries do not.
 	IsWarning bool
+	// IsIdle is set only if removing all of Key changes the result of no message, as people delete what is called
+	// "not in force". Any other entry is a plain note.
+	IsIdle bool
 }
+
+// An entry's text begins with one of these.
+const (
+	IdlePrefix = "not in force: "
+	NotePrefix = "check "
+)
 
 // String returns the entry without its position.
 func (s Setting) String() string {
@@ -30,7 +39,10 @@ func (s Setting) String() string {
 	if s.Owner != policy.Everybody {
 		name = cmp.Or(s.Key, "the settings") + " of " + s.Owner
 	}
-	return "not in force: " + name + ": " + s.Reason
+	if s.IsIdle {
+		return IdlePrefix + name + ": " + s.Reason
+	}
+	return NotePrefix + name + ": " + s.Reason
 }
 
 // A File is the configuration file.
@@ -59,8 +71,8 @@ type Review struct {
 	// Modules has what runs each built-in rule. Nil: that is not known.
 	Modules map[string]Module
 	Relays  bool // a listener takes outgoing mail
-	// MayLackDomains is set if people can have added domains that Policy does not have.
-	MayLackDomains bool
+	// MayLackChanges is set if people can have saved domains or settings that Policy does not have.
+	MayLackChanges bool
 
 	conditions map[string]condition               // by text
 	switchedOn map[string]map[string]bool         // by feature; see isOnBelow
@@ -104,7 +116,7 @@ func (s Setting) rank() int {
 	switch {
 	case s.IsWarning:
 		return 0
-	case s.Reason == isOverridden:
+	case s.Reason == isOverridden, s.Reason == isPartlyOverridden:
 		return 2
 	}
 	return 1
@@ -141,7 +153,7 @@ func (r *Review) checkLevel(owner string) []Setting {
 			return nil // the pattern has its own turn
 		}
 	}
-	owners := r.Policy.LevelsOf(owner)
+	owners := r.listLevelsOf(owner)
 	for _, name := range slices.Backward(owners[:len(owners)-1]) {
 		if above, _ := r.Policy.Own(name); above != nil {
 			l.above = append(l.above, above)
@@ -157,7 +169,15 @@ func (r *Review) checkLevel(owner string) []Setting {
 	return l.found
 }
 
-// add puts a key on the list, and returns its entry.
+// listLevelsOf is Policy.LevelsOf, but also finds the tenant of a pattern: that of any name below it.
+func (r *Review) listLevelsOf(owner string) []string {
+	if policy.IsPattern(owner) {
+		return policy.Levels(owner, r.Policy.TenantOf("_"+owner))
+	}
+	return r.Policy.LevelsOf(owner)
+}
+
+// add puts a key on the list as a plain note, and returns its entry.
 func (l *level) add(key, format string, args ...any) *Setting {
 	s := Setting{Owner: l.owner, Key: key, Reason: fmt.Sprintf(format, args...)}
 	isReplaced := slices.ContainsFunc(l.overridden, func(other string) bool { return strings.HasPrefix(key, other) })

@@ -49,7 +49,7 @@ func (d direction) isOff(rule string) bool {
 func (l *level) checkOutgoing() {
 	if o := l.own.Outgoing; o != nil {
 		if !l.Relays && !reflect.DeepEqual(*o, policy.OutgoingLevel{Shadow: o.Shadow}) {
-			l.add("outgoing", "no mail leaves through Sluice; add a listener with relay: true")
+			l.add("outgoing", "no mail leaves through Sluice; add a listener with relay: true").IsIdle = true
 		}
 		for i, word := range o.LeakWords {
 			l.checkWord(fmt.Sprintf("outgoing.leak.words[%d]", i), word)
@@ -94,7 +94,7 @@ const ModeStaysOn = "a level above, or the route, turns the mode on for all belo
 // checkMode lists an attempt to turn shadow mode or soft mode off.
 func (l *level) checkMode(d direction, key string, byRoute bool, isOn func(*policy.Level) bool) {
 	if !isOn(d.own) && (byRoute || slices.ContainsFunc(d.above, isOn)) && l.has(d.prefix+key) {
-		l.add(d.prefix+key, ModeStaysOn)
+		l.add(d.prefix+key, ModeStaysOn).IsIdle = true
 	}
 }
 
@@ -134,27 +134,29 @@ func (l *level) checkRule(d direction, name string, set policy.RuleSetting) {
 	l.checkMode(d, own+".shadow", false, func(at *policy.Level) bool { return at.Rules[name].Shadow })
 	l.checkMode(d, own+".soft", false, func(at *policy.Level) bool { return at.Rules[name].Soft })
 	if isRouteIdle(set.Route, set.Action) {
-		l.add(key+".route", routeIsIdle).IsWarning = true
+		s := l.add(key+".route", routeIsIdle)
+		s.IsWarning, s.IsIdle = true, set.Action != nil // else it may serve an inherited action
 	}
 	custom := inherit(d.own, d.above, func(at *policy.Level) *policy.UserRule { return findUserRule(at, name) })
 	switch reason := l.explainAbsence(d, name, isTrue(set.Off)); {
 	case reason != "":
-		l.add(key, "%s", reason)
+		l.add(key, "%s", reason).IsIdle = features[name] == nil // a feature may be on for another recipient of the message
 	case isUserRule(name) && custom == nil:
 		if l.widen() == l.owner {
-			l.add(key, "neither this level nor one above has the custom rule; write this beside the rule, or below it")
+			l.add(key, "neither this level nor one above has the custom rule; write this beside the rule, or below it").IsIdle = !l.MayLackChanges
 		}
 	case isTrue(set.Off):
 	case custom != nil:
 		l.checkAction(d, key, name, &catalog.Rule{Force: *cmp.Or(custom.Action, new(policy.Deliver)), Score: *cmp.Or(custom.Score, new(0.0))})
 	case d.isOff(name):
-		l.add(key, "a level above turns the rule off; add off: false")
+		mayBeOn := l.MayLackChanges || l.isChangedBelow(d, name) || policy.IsPattern(l.owner) // a pattern can span tenants
+		l.add(key, "a level above turns the rule off; add off: false").IsIdle = !mayBeOn
 	case catalog.Find(name).Name != "": // other people's modules decide for themselves
 		l.checkAction(d, key, name, catalog.Find(name))
 	}
 }
 
-const routeIsIdle = "a route has no effect without action: divert or quarantine"
+const routeIsIdle = "a route belongs beside action: divert or quarantine"
 
 func isRouteIdle(route string, a *policy.Action) bool {
 	return route != "" && (a == nil || !a.Reroutes())
@@ -170,13 +172,29 @@ func (l *level) checkAction(d direction, key, name string, row *catalog.Rule) {
 		if set.Off == nil && l.isChangedBelow(d, name) {
 			return // the score may count there
 		}
-		l.add(key+".score", "the rule's action is %s, whatever its score; add action: deliver to count only the score, or write off: true", action)
+		const advice = "add action: deliver to count only the score, or write off: true"
+		if action == policy.Reject && l.alwaysRejects(d, row) {
+			l.add(key+".score", "the rule's action is reject, whatever its score; "+advice).IsIdle = true
+		} else {
+			l.add(key+".score", "the rule's action is %s, and this changes only its points; "+advice, action)
+		}
 	case set.Score == nil && set.Action != nil && action == policy.Deliver && before == policy.Deliver && row.Score > 0 &&
 		row.Class == policy.Plain && !tally.TagsByPoints(name):
 		l.add(key+".action", "deliver leaves the rule's points, which are all that it has; write score: 0 or off: true")
 	case set.Soft && action == policy.Deliver:
 		l.add(key+".soft", "it changes only a rule's own rejection, not one for the score; add action: reject, or write soft: true for the level")
 	}
+}
+
+// alwaysRejects reports whether a built-in rule rejects for each sender, and each recipient at or below the level.
+// Beside any milder action its points count, as they can reach a threshold or satisfy a custom rule.
+func (l *level) alwaysRejects(d direction, row *catalog.Rule) bool {
+	if row.Name == "" || row.Force != policy.Reject || row.Class != policy.Plain || row.Has(catalog.AboutSender) {
+		return false
+	}
+	isSoft := func(at *policy.Level) bool { return at.Rules[row.Name].Soft }
+	soft := &feature{d.prefix + row.Name + ".soft", func(at *policy.Level) *bool { return new(isSoft(d.of(at))) }}
+	return !l.MayLackChanges && !l.isChangedBelow(d, row.Name) && !slices.ContainsFunc(d.above, isSoft) && !l.isOnBelow(soft, l.widen())
 }
 
 // classSettings decide about whole classes of rules.
@@ -209,8 +227,9 @@ func (l *level) checkUserRule(d direction, u *policy.UserRule) {
 	case u.Score == nil && u.Action != nil && *u.Action == policy.Deliver && !replaces:
 		l.add(l.keyOf(d, u)+".action", "deliver does not outweigh other rules; give the rule a negative score, or put the sender under allow")
 	case isRouteIdle(u.Route, u.Action):
-		l.add(l.keyOf(d, u)+".route", routeIsIdle)
+		l.add(l.keyOf(d, u)+".route", routeIsIdle).IsIdle = true
 	}
+	// A fault in one comparison says nothing about the whole condition, which may even be true of all mail.
 	c := l.readCondition(u.When)
 	for _, reason := range c.faults {
 		l.add(l.keyOf(d, u)+".when", "%s", reason)

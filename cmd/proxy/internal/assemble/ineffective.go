@@ -64,7 +64,7 @@ func (l *Loaded) Locate(list []ineffective.Setting, warnings config.Problems, mo
 	}
 	for i, s := range list {
 		if len(notes) == most {
-			return append(notes, l.ProblemAt("", fmt.Sprintf("not in force: %d more settings", len(list)-i), false))
+			return append(notes, l.ProblemAt("", fmt.Sprintf(ineffective.NotePrefix+"%d more settings", len(list)-i), false))
 		}
 		note := l.ProblemAt(s.Path, s.String(), false)
 		if s.Path == "" {

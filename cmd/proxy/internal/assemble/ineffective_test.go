@@ -209,6 +209,7 @@ func TestIneffectiveSettingsAreListed(t *testing.T) {
 		{"reports: {traps: ['…']}", "*@z.test", "trap@z.test", "reports.traps[0]: a star"},
 		{"aliases: {'…': ann@y.test}", "sales*@y.test", "sales@y.test", "aliases[sales*@y.test]: a star"},
 		{"domain_settings: {y.test: {greylist: {delay: 1m}}}\nmailboxes: {…: {greylist: all}}", "a@z.test", "a@y.test", "domain_settings[y.test].greylist.delay: has no effect"},
+		{"tenants: [{name: t, domains: [.t.y.test], rules: {pdf.launch: {score: 9}}, domain_settings: {.t.y.test: {rules: {…: {action: tag}}}}}]", "pdf.script", "pdf.launch", "tenants[0].rules[pdf.launch].score: "},
 		{"rules: {attachment.banned: {score: 0…}}", "", ", action: deliver", "rules[attachment.banned].score: the rule's action is reject"},
 		{"rules: {protected.name: {score: …}}", "0", "9", "rules[protected.name].score: the rule's action is tag"},
 		{"over_limit: …\nrules: {limit.parts: {score: 1}}", "reject", "accept", "rules[limit.parts].score: the rule's action is reject"},
@@ -227,7 +228,7 @@ func TestIneffectiveSettingsAreListed(t *testing.T) {
 		{`outgoing: {leak: {words: ["…"]}}`, `Heron\nFalcon`, "**SECRET**", "outgoing.leak.words[0]: all lines"},
 		{`outgoing: {leak: {words: ["…"]}}`, "/etc/words.txt", "file: secret", "outgoing.leak.words[0]: this list reads no file"},
 		{"user_rules: [{name: a, when: tls, …}]", "action: deliver", "score: -9", "user_rules[0].action: deliver does not"},
-		{"user_rules: [{name: a, when: tls, route: aside, action: …}]", "tag", "divert", "user_rules[0].route: a route has no effect"},
+		{"user_rules: [{name: a, when: tls, route: aside, action: …}]", "tag", "divert", "user_rules[0].route: a route belongs beside"},
 	} {
 		if _, list, found := review(relayingConfig + strings.Replace(c.yaml, "…", c.wrong, 1)); !strings.HasPrefix(list, c.want) || len(found) > 0 {
 			t.Errorf("%s with %s: %s%v\nwant the note %s", c.yaml, c.wrong, list, found, c.want)
@@ -235,6 +236,63 @@ func TestIneffectiveSettingsAreListed(t *testing.T) {
 		if _, list, found := review(relayingConfig + strings.Replace(c.yaml, "…", c.right, 1)); list != "" || len(found) > 0 {
 			t.Errorf("%s with %s: %s%v", c.yaml, c.right, list, found)
 		}
+	}
+}
+
+func TestOnlyWhatChangesNoResultIsCalledNotInForce(t *testing.T) {
+	const score, ann = "rules: {pdf.launch: {score: 20}}\n", "mailboxes: {ann@y.test: "
+	const offAbove = "rules: {pdf.script: {off: true}}\ndomain_settings: {y.test: {rules: {pdf.script: {score: 9}}}}\n"
+	for text, isIdle := range map[string]bool{
+		score:    true,
+		offAbove: true,
+		"shadow: true\n" + ann + "{shadow: false}}": true,
+		"greylist: {delay: 1m}":                     true,
+		"rules: {llm.spam: {action: reject}}":       true,
+		"rules: {user.a: {action: reject}}":         true,
+		"digest: {to: ann@y.test}":                  true,
+
+		`user_rules: [{name: a, when: 'from != "<>"', action: reject}]`:         false,
+		`user_rules: [{name: a, when: 'not has("llm.spam")', action: reject}]`:  false,
+		`user_rules: [{name: a, when: 'not has("llm.spma")', action: reject}]`:  false,
+		"user_rules: [{name: a, when: tls}]\nrules: {user.a: {action: reject}}": false,
+
+		"rules: {protected.name: {score: 0}}":                                false,
+		"rules: {auth.forged: {score: 9}}":                                   false, // of an allowed sender, a custom rule reads the points
+		"rules: {list.block: {score: 9}}":                                    false, // likewise for postmaster
+		"outgoing: {rules: {pdf.launch: {score: 20, soft: true}}}":           false,
+		score + ann + "{rules: {pdf.launch: {soft: true}}}}":                 false,
+		"rules: {pdf.launch: {soft: true}}\n" + ann + "{" + score + " }}":    false,
+		"rules: {limit.parts: {score: 9}}\n" + ann + "{over_limit: accept}}": false,
+
+		offAbove + ann + "{rules: {pdf.script: {off: false}}}}":                                                  false,
+		"rules: {office.macro: {soft: true}}\n" + ann + "{rules: {office.macro: {action: reject}}}}":             false,
+		"rules: {pdf.launch: {action: divert, route: aside}}\n" + ann + "{rules: {pdf.launch: {route: other}}}}": false,
+		"rules: {list.allow: {off: true}}\nblock: [a.test]\n" + ann + "{allow: [a.test]}}":                       false,
+		"rules: {list.block: {action: reject}}\nmailboxes: {postmaster@y.test: {block: [a.test]}}":               false,
+
+		"groups: [{name: g, members: [ann@y.test, '*@z.test'], soft: true}]": false,
+		"tenants: [{name: t, contact: ann@y.test}]":                          false,
+		"outgoing: {leak: {words: ['heron*']}}":                              false,
+	} {
+		l, list, found := review(relayingConfig + text)
+		if list == "" {
+			t.Errorf("%s\nis not listed: %v", text, found)
+			continue
+		}
+		for _, s := range l.Review(l.Policy).List() {
+			if strings.Contains(s.String(), "not in force") != isIdle {
+				t.Errorf("%s\ngets: %s", text, s)
+			}
+		}
+	}
+}
+
+func TestFileAloneClaimsNothingThatTheConsoleCanChange(t *testing.T) {
+	l, _, _ := review(relayingConfig + "greylist: {delay: 1m}\nrules: {pdf.launch: {score: 9}, user.a: {score: 9}, greylist.new: {score: 9}}")
+	r := l.Review(l.Policy)
+	r.MayLackChanges = true
+	if list := r.List(); len(list) != 4 || strings.Contains(fmt.Sprint(list), "not in force") {
+		t.Error(list)
 	}
 }
 

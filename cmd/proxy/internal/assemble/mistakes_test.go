@@ -90,7 +90,7 @@ func TestMistakes(t *testing.T) {
 		{"", "connection: {per_net: {recipients: 0/1m}}", `12:36: "recipients": want a number and a time, got "0/1m"`},
 		{"", "connection: {per_net: {recipients: 5/day}}", `12:36: "recipients": want a number and a time, got "5/day"; write "5/24h"`},
 		{"", "connection: {per_net: {recipients: 5/48h}}", `12:36: "recipients": "5/48h" is for more than a day; want at most 24h`},
-		{"", "connection: {per_address: {messages: 30 / 1m}, per_net: {messages: 20/1m}}", `12:38: warning: 30/1m has no effect: its network may have no more than 20/1m`},
+		{"", "connection: {per_address: {messages: 30 / 1m}, per_net: {messages: 20/1m}}", `12:38: warning: 30/1m is never reached: its network may have no more than 20/1m`},
 		{"", "connection: {tarpit: 5m}", `12:22: 5m is too long; want at most 1m`},
 
 		// Lists that match nobody.

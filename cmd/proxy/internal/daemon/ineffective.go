@@ -24,7 +24,7 @@ func listIneffective(here *site.Site, sockets []*process.Socket, isAsked bool) (
 			key = fmt.Sprintf("listeners[%d].address", i)
 		}
 		all = append(all, ineffective.Setting{
-			Owner: policy.Everybody, Key: key, Path: key,
+			Owner: policy.Everybody, Key: key, Path: key, IsIdle: true,
 			Reason: "systemd's socket for " + served + " is served in its place; write that address, or change or disable the socket unit and restart",
 		})
 	}
@@ -37,11 +37,16 @@ const mostAdvised = 10
 // reportIneffective puts the list into the status.
 func reportIneffective(here *site.Site, sockets []*process.Socket, r *report) {
 	for _, note := range here.Config().Locate(listIneffective(here, sockets, !r.isTimed), nil, mostAdvised) {
-		name, reason, hasReason := strings.Cut(strings.TrimPrefix(note.Text, "not in force: "), ": ")
+		text, isIdle := strings.CutPrefix(note.Text, ineffective.IdlePrefix)
+		name, reason, hasReason := strings.Cut(strings.TrimPrefix(text, ineffective.NotePrefix), ": ")
 		remedy := `"sluice reload" lists them.`
 		if hasReason {
 			remedy = fmt.Sprintf("%s: %s.", note.At, reason)
 		}
-		r.say(problem.SettingIneffective, note.Text, remedy, "Not in force: %s", name)
+		if isIdle {
+			r.say(problem.SettingIneffective, note.Text, remedy, "Not in force: %s", name)
+		} else {
+			r.say(problem.SettingDoubtful, note.Text, remedy, "Check %s", name)
+		}
 	}
 }

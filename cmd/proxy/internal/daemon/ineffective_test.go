@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,11 +12,13 @@ import (
 	"sluice/internal/problem"
 )
 
-// listAdvised returns what the status says is not in force, a line each.
+// listAdvised returns what the status says of settings, a line each.
 func (s *modelSite) listAdvised() (lines string) {
 	for _, p := range s.status.report(s.t.Context()).Problems {
-		if rest, ok := strings.CutPrefix(p.What, "Not in force: "); ok && p.Severity == problem.Advice {
-			lines += rest + ":" + p.Remedy[strings.Index(p.Remedy, " "):] + "\n" // without the position
+		isIdle := p.Code == problem.SettingIneffective && strings.HasPrefix(p.What, "Not in force: ")
+		isNote := p.Code == problem.SettingDoubtful && strings.HasPrefix(p.What, "Check ")
+		if (isIdle || isNote) && p.Severity == problem.Advice {
+			lines += p.What + ":" + p.Remedy[strings.Index(p.Remedy, " "):] + "\n" // without the position
 		}
 	}
 	return lines
@@ -70,7 +73,10 @@ func TestOverriddenValuesAreListedUntilTheyAgree(t *testing.T) {
 			}
 			return c.key + ": " + value
 		}
-		want := c.want + " of " + c.owner + ": the file's value is overridden"
+		want := "not in force: " + c.want + " of " + c.owner + ": the file's value is overridden"
+		if slices.Contains([]string{"attachments", "user_rules", "groups", "brand", "may"}, c.key) {
+			want = "check " + c.want + " of " + c.owner + ": some or all of the file's value is overridden"
+		}
 		if report := s.reloadWith("contact: HERE", inFile(c.written)); strings.Contains(report, "note") {
 			t.Errorf("before the change of %s: %s", c.key, report)
 		}
@@ -79,7 +85,7 @@ func TestOverriddenValuesAreListedUntilTheyAgree(t *testing.T) {
 			t.Errorf("the change of %s says %q", c.key, warned)
 		}
 		for where, said := range map[string]string{"the status": s.listAdvised(), "the reload": s.reloadWith("", "")} {
-			if !strings.Contains(said, want) || strings.Count(said, "overridden") != 1 {
+			if !strings.Contains(strings.ToLower(said), want) || strings.Count(said, "overridden") != 1 {
 				t.Errorf("%s says %q, want %q", where, said, want)
 			}
 		}
@@ -93,7 +99,7 @@ func TestOverriddenValuesAreListedUntilTheyAgree(t *testing.T) {
 
 func TestSwitchedOnProtectionLeavesNothingOnTheList(t *testing.T) {
 	s := startModelSite(t, "shadow: true\ndomain_settings: {firm.test: {shadow: false}}")
-	if got := s.listAdvised(); !strings.HasPrefix(got, "shadow of firm.test: ") {
+	if got := s.listAdvised(); !strings.HasPrefix(got, "Not in force: shadow of firm.test: ") {
 		t.Errorf("in shadow mode: %q", got)
 	}
 	s.operator().want(200, `POST /protection {"on": true}`)
@@ -108,7 +114,7 @@ func TestEachPersonReadsOfTheirOwnSettings(t *testing.T) {
 	for request, want := range map[string]string{
 		`PATCH /settings/tenant:firm {"rules": {"attachment.banned": {"score": 0}}}`:                            "rules[attachment.banned].score of tenant:firm",
 		`PATCH /settings/firm.test {"shadow": false}`:                                                           "shadow of firm.test",
-		`PUT /tenants/shop {"domains": ["shop.test"], "groups": [{"name": "all", "members": ["*@shop.test"]}]}`: "members of group:shop/all",
+		`PUT /tenants/shop {"domains": ["shop.test"], "groups": [{"name": "all", "members": ["*@shop.test"]}]}`: "Check members of group:shop/all",
 		`PATCH /settings/tenant:school {"subject_mark": "spam"}`:                                                "rules[pdf.launch].score",
 	} {
 		if got := ops.saveAndWarn(request); !strings.Contains(got, want) || strings.Contains(got, "\n") || !strings.Contains(s.listAdvised(), want) {
@@ -119,7 +125,7 @@ func TestEachPersonReadsOfTheirOwnSettings(t *testing.T) {
 	if !strings.HasPrefix(got, "Not in force: digest.to of tenant:school") || strings.Contains(got, "\n") {
 		t.Errorf("an admin reads %q", got)
 	}
-	if got := s.admin().want(200, "GET /problems"); strings.Contains(string(got), "in force") {
+	if got := s.admin().want(200, "GET /problems"); strings.Contains(string(got), "in force") || strings.Contains(string(got), "setting_") {
 		t.Errorf("an admin reads %s", got)
 	}
 	const path = "/settings/tenant:firm?section=spam"

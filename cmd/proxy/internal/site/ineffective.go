@@ -21,7 +21,7 @@ import (
 
 func (s *Site) review(state *State) *ineffective.Review {
 	r := state.Config.Review(state.Setup.Policy)
-	r.Saved, r.MayLackDomains = savedKeys{s}, s.Incomplete()
+	r.Saved, r.MayLackChanges = savedKeys{s}, s.Incomplete()
 	return r
 }
 
@@ -72,7 +72,7 @@ func (s *Site) ListIneffective(owner string, withFile bool) (all []string) {
 		all = append(all, tracking.Sentence(note.Text))
 	}
 	if len(written) > 0 {
-		all = append(all, "In the configuration file, these values are overridden or have no effect: "+strings.Join(written, ", ")+". Status says why.")
+		all = append(all, "In the configuration file, these values are overridden or may not do what was meant: "+strings.Join(written, ", ")+". Status says why.")
 	}
 	return all
 }
