@@ -23,8 +23,6 @@ type deed struct {
 	Also []formerName `json:"also,omitempty"`
 	// Left is true if nobody has the name at present.
 	Left bool `json:"left,omitempty"`
-	// Dropped is when a domain or a pattern has Left the file. It counts as a sign-out until that returns: see endAbsence.
-	Dropped int64 `json:"dropped,omitempty"`
 	// Bound is true for a tenant that is known by its domains: with none of them, it is another.
 	Bound bool `json:"bound,omitempty"`
 	// Further is true if the address has Left as a further one, which says nothing about its recipient.
@@ -191,7 +189,7 @@ func (b *Book) indexDeed(owner string, p packed) {
 		return
 	}
 	x.last, x.lastValue = d, string(r.value)
-	times := []*int64{&d.Eras[len(d.Eras)-1].Since, &d.Eras[len(d.Eras)-1].Cut, &d.Lent, &d.Dropped}
+	times := []*int64{&d.Eras[len(d.Eras)-1].Since, &d.Eras[len(d.Eras)-1].Cut, &d.Lent}
 	for i := range d.Renames {
 		times = append(times, &d.Renames[i].End.Since)
 	}

@@ -342,9 +342,8 @@ func (f *following) followDomain(domain string, named bool) {
 	switch {
 	case tenant == "" && !written && !f.file.has(probeOf(domain)): // "*" alone gives it to nobody
 		if own != nil && !own.Left {
-			d := own.leave()
-			d.Dropped = atOnce
-			f.setDeed(domain, d)
+			f.setDeed(domain, own.leave())
+			f.suspendSessions(domain, own.now().Holder)
 			f.passages = append(f.passages, tenure.Passage{Event: tenure.Dropped, Domain: domain, From: f.nameOf(own.now().Holder)})
 		}
 		return
@@ -365,6 +364,7 @@ func (f *following) followDomain(domain string, named bool) {
 		if !named || own != nil && !own.Left {
 			return
 		}
+		f.resumeSessions(domain, holder)
 	case !old.Left && (was == "" || tenant == "" && leaves):
 		theirs, _ := f.book.tenantDeed(from)
 		along := append(d.broughtAlong(), namesOf(from, theirs)...)
@@ -373,15 +373,20 @@ func (f *following) followDomain(domain string, named bool) {
 		}
 		d.Also, d.Eras[len(d.Eras)-1].Holder = addNames(d.Also, along), holder
 		f.retag(domain, from, tenant)
+		f.resumeSessions(domain, holder)
 	default:
 		if from != tenant || !old.Left {
 			f.passages = append(f.passages, tenure.Passage{Event: tenure.Moved, Domain: domain, From: from, To: tenant})
 		}
 		f.move(domain, d, holder)
-		f.endSessions(domain)
+		if tenant == "" { // only the tenant's list may have it misspelt
+			f.suspendSessions(domain, was)
+		} else {
+			f.endSessions(domain)
+		}
 		d = d.passTo(holder)
 	}
-	f.endAbsence(domain, d)
+	d.Left = false
 	f.setDeed(domain, d)
 }
 

@@ -44,12 +44,12 @@ func (s *clearing) passDomains(changes []checked) {
 		}
 		if s.index = c.index; holder == d.now().Holder {
 			d = d.edit()
+			d.Left = false
+			s.resumeSessions(c.Owner, holder)
 		} else {
 			s.removeDomain(c.Owner)
-			s.endSessions(c.Owner)
 			d = d.passTo(holder)
 		}
-		s.endAbsence(c.Owner, d)
 		s.setDeed(c.Owner, d)
 	}
 }

@@ -15,9 +15,6 @@ const (
 	// It is not in kinds, so nobody can undo it, and a large removal does not bury the list of changes. It is no field
 	// of the deed, as an older pod would drop that.
 	sessionsEndNumber = 99
-
-	// longestSlip is how long the file may lack a domain without ending its sessions and links for good.
-	longestSlip = day
 )
 
 var sessionsEndKind = &kind{number: sessionsEndNumber}
@@ -27,21 +24,16 @@ func (p people) LastSignOut(address string) tenure.SignOut {
 	return tenure.SignOut(p.findSessionsEnd(address))
 }
 
-// findSessionsEnd returns the time of the latest record for an owner, its domain, or the pattern that has the domain,
-// or since when the file lacks one of these.
-// The value does not count: an older pod empties it when the name changes hands.
+// findSessionsEnd returns the time of the latest record for an owner, its domain, or the pattern that has the domain.
+// An empty value counts too: an older pod empties it when the name changes hands.
 func (b *Book) findSessionsEnd(owner string) int64 {
 	own, _ := b.single(owner, sessionsEndNumber)
-	last := own.version.time
+	last := readSessionsEnd(own)
 	for name := policy.DomainOf(owner); name != ""; {
 		above, _ := b.single(name, sessionsEndNumber)
-		last = max(last, above.version.time)
-		d := b.deeds.of(name)
-		if d != nil {
-			last = max(last, d.Dropped)
-		}
+		last = max(last, readSessionsEnd(above))
 		dot := strings.IndexByte(name[1:], '.')
-		if dot < 0 || d != nil || b.WasClaimed(name) {
+		if dot < 0 || b.deeds.of(name) != nil || b.WasClaimed(name) {
 			break
 		}
 		name = name[1+dot:]
@@ -50,20 +42,14 @@ func (b *Book) findSessionsEnd(owner string) int64 {
 }
 
 // endSessions ends the sessions and links of an address, or of all addresses in a domain or a pattern.
-func (s *clearing) endSessions(owner string) {
-	s.changes[recordKey{owner, sessionsEndNumber, ""}] = checked{
-		Change: Change{Owner: owner, Value: yes, Until: tenure.Time(s.now).Add(tenure.SignOutLife)},
-		kind:   sessionsEndKind, index: s.index, replaces: s.book.findSessionsEnd(owner),
-	}
-}
+func (s *clearing) endSessions(owner string) { s.putSessionsEnd(owner, yes) }
 
-// endAbsence notes in a domain's new deed that somebody has it. If the file has lacked it only for a while, as after a
-// typing error, its sessions and links work again.
-func (s *clearing) endAbsence(domain string, d *deed) {
-	if d.Dropped != 0 && s.now-d.Dropped > longestSlip.Microseconds() {
-		s.endSessions(domain)
+func (s *clearing) putSessionsEnd(owner, value string) {
+	last, _ := s.book.single(owner, sessionsEndNumber)
+	s.changes[recordKey{owner, sessionsEndNumber, ""}] = checked{
+		Change: Change{Owner: owner, Value: value, Until: tenure.Time(s.now).Add(tenure.SignOutLife)},
+		kind:   sessionsEndKind, index: s.index, replaces: max(last.version.time, s.book.findSessionsEnd(owner)),
 	}
-	d.Left, d.Dropped = false, 0
 }
 
 // signOut is endSessions for a mailbox, and for the addresses that it may have had earlier: a cookie or a link keeps

@@ -22,6 +22,12 @@ func TestSessionsOfADomainThatLeftTheFile(t *testing.T) {
 			"nobody 25h school":                   true,
 			"nobody 13h nobody 13h school":        true,
 			"nobody 25h school nobody school":     true,
+			"main":                                true,
+			"main school":                         false,
+			"nobody main school":                  false,
+			"main 25h school":                     true,
+			"main firm":                           true,
+			"main firm school":                    true,
 			"nobody firm":                         true,
 			"nobody firm school":                  true,
 			"nobody sign-out school":              true,
@@ -67,7 +73,7 @@ func TestSessionsOfADomainThatLeftTheFile(t *testing.T) {
 	}
 }
 
-// giveDomain loads a file with two tenants, in which the named one has a further domain.
+// giveDomain loads a file with two tenants, in which the named one has a further domain. With "main" that has only a route.
 func giveDomain(t *testing.T, b *Book, domain, holder string) {
 	t.Helper()
 	var file policy.Settings
@@ -77,6 +83,9 @@ func giveDomain(t *testing.T, b *Book, domain, holder string) {
 			route.Domains = append(route.Domains, domain)
 		}
 		file.Routes, file.Tenants = append(file.Routes, route), append(file.Tenants, policy.Tenant{Name: name})
+	}
+	if holder == "main" {
+		file.Routes = append(file.Routes, policy.Route{Domains: []string{domain}, Servers: file.Routes[0].Servers})
 	}
 	if _, err := b.Policy(file); err != nil {
 		t.Fatal(err)
