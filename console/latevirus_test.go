@@ -64,7 +64,7 @@ func TestProgramsReleaseALateVirusOnlyIfTheySaySo(t *testing.T) {
 					t.Fatalf("%s, %s: released, with %s", where, path, answer)
 				}
 			}
-			if answer := release("it@school.test", despite); count() != 1 {
+			if answer := release("it@school.test", despite); count() != 1 || !strings.Contains(answer, "a virus") {
 				t.Errorf("%s, %s: not released, with %s", where, path, answer)
 			}
 		}
@@ -97,7 +97,15 @@ func TestOnlyWarnedStaffDeliverWhatIsFlaggedAtItsRelease(t *testing.T) {
 		}
 		page := text(staff.get(path))
 		wantTexts(t, page, []string{"a virus"})
-		if staff.press(deliver, "rcpt", ann, "warned", warnedField.FindStringSubmatch(page)[1]); len(w.got) != 1 {
+		warned := warnedField.FindStringSubmatch(page)[1]
+		ticked := text(staff.press("/quarantine", "do", "release", "id", id+" "+ann, "warned", warned))
+		if wantTexts(t, ticked, []string{"Open the message"}); len(w.got) > 0 || strings.Contains(ticked, "despite_virus") {
+			t.Fatal("a tick in a list delivers it")
+		}
+		for _, opened := range []string{"/quarantine/" + id + "?rcpt=" + ann, "/mail?open=4F4HGT0NQ0Y9L.1"} {
+			wantTexts(t, text(staff.get(opened)), []string{"a virus", "Deliver anyway", `name="despite_virus"`})
+		}
+		if staff.press(deliver, "rcpt", ann, "warned", warned, "despite_virus", "yes"); len(w.got) != 1 {
 			t.Errorf("not delivered after the warning of %s", path)
 		}
 	}

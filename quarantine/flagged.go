@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/internal/filter/catalog"
 	"sluice/internal/vault"
 	"sluice/settings"
 )
@@ -13,7 +14,7 @@ import (
 const flaggedBy = "flagged by"
 
 // addFlags lets the rules in the record of a stopped release hold a stored message, as if they had matched when it came.
-// Only staff can release it then, with Options.DespiteVirus. The scan at that release ignores these rules.
+// Only staff can release it then, a virus only with Options.DespiteVirus. The scan at that release ignores these rules.
 func (h *Held) addFlags(release string) {
 	rules, isFlagged := strings.CutPrefix(release, flaggedBy)
 	if !isFlagged || h.entry == nil {
@@ -23,13 +24,20 @@ func (h *Held) addFlags(release string) {
 	for rule := range strings.FieldsSeq(rules) {
 		h.Rule, e.Card.Findings = rule, append(slices.Clip(e.Card.Findings), vault.Finding{Module: "antivirus", Rule: rule})
 	}
-	h.entry, h.ByRule, h.scanned, h.hasLateVirus = &e, true, rules, true
+	h.entry, h.ByRule, h.scanned = &e, true, rules
+	h.HasLateVirus = slices.ContainsFunc(strings.Fields(rules), isVirus)
 	h.explain(findingsOf(&e.Card))
 }
 
-// hasVirusBeyond reports whether a virus scanner holds the message by a rule that is not among those known earlier.
+// isVirus reports whether a rule says that a scanner has found something, and not only that it could not scan.
+func isVirus(rule string) bool {
+	r := catalog.Find(rule)
+	return r.IsIn(catalog.Antivirus) && (r.Gravity == catalog.Malware || r.Gravity == catalog.Fraud)
+}
+
+// hasVirusBeyond reports whether a message is held for a virus, by a rule that is not among those known earlier.
 func (h *Held) hasVirusBeyond(known string) bool {
-	return slices.Contains(strings.Fields(h.scanned), h.Rule) && !slices.Contains(strings.Fields(known), h.Rule)
+	return h.ByRule && isVirus(h.Rule) && !slices.Contains(strings.Fields(known), h.Rule)
 }
 
 // saveFlag records that a rule has stopped the release of a stored message, and says why.

@@ -68,6 +68,15 @@ func TestOnlyStaffReleaseAVirusThatWasFoundSince(t *testing.T) {
 	}
 }
 
+func TestFailedScanIsNoLateVirus(t *testing.T) {
+	for rule, want := range map[string]bool{"infected": true, "minority": true, "heuristic": true, "quorum": false, "unscannable": false} {
+		h := Held{entry: new(vault.Entry)}
+		if h.addFlags(flaggedBy + " antivirus." + rule); h.HasLateVirus != want || h.hasVirusBeyond("") != want {
+			t.Errorf("%s counts as a virus: %t", rule, !want)
+		}
+	}
+}
+
 // A lonelySite lets no user release mail, and has no staff.
 type lonelySite struct{}
 

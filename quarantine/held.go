@@ -64,6 +64,8 @@ type Held struct {
 	// ByRule is true if a rule holds the message, whatever its score. Its recipient can only ask
 	// for it.
 	ByRule bool `json:"-"`
+	// HasLateVirus is true if it is held for a virus that no scanner found when it arrived: see Options.DespiteVirus.
+	HasLateVirus bool `json:"-"`
 
 	subject  string // as it is stored, for searches
 	peer     netip.Addr
@@ -72,8 +74,6 @@ type Held struct {
 	standing tenure.Standing
 	content  uint32 // tracking.Outcome.Content
 	scanned  string // the antivirus rules, each after a space, that a release by staff forgives
-	// hasLateVirus is true if it is held for a virus that no scanner found when it arrived.
-	hasLateVirus bool
 
 	withheld float64 // these two are of policy.Weight
 	sure     bool

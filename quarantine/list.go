@@ -357,7 +357,7 @@ func (r *rows) add(o *tracking.Outcome, place int) {
 	case again:
 		r.all[first].Time, r.all[first].Expires = h.Time, h.Expires
 		r.all[first].LastAttempt = later(r.all[first].LastAttempt, h.LastAttempt)
-		r.all[first].hasLateVirus = r.all[first].hasVirusBeyond(h.scanned)
+		r.all[first].HasLateVirus = r.all[first].hasVirusBeyond(h.scanned)
 	default:
 		if h.Where == "" {
 			h.Where = r.desk.mailboxOf(h.Rcpt)
@@ -390,8 +390,8 @@ func (d *Desk) isHeld(h *Held) bool {
 	release, released := d.Records.Get(h.Rcpt, settings.Release, h.ID)
 	_, asked := d.Records.Get(h.Rcpt, settings.Ask, h.ID)
 	h.addFlags(release.Value)
-	if released && h.hasVirusBeyond(release.Value) { // the history may have lost the attempts before that release
-		h.hasLateVirus = true
+	if released && h.entry == nil && h.hasVirusBeyond(release.Value) { // the history may have lost the attempts before that release
+		h.HasLateVirus = true
 	}
 	listing := d.listed(h)
 	h.known = h.known || listing == policy.Allowed

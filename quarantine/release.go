@@ -79,7 +79,7 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 		}
 		what = settings.Ask
 	}
-	if what == settings.Release && h.hasLateVirus && h.State != Released && !o.DespiteVirus {
+	if what == settings.Release && h.HasLateVirus && h.State != Released && !o.DespiteVirus {
 		return Answer{State: h.State, Reply: sayStillHeld + h.Reason + sayLateVirus, Failed: true}, nil
 	}
 	switch {
@@ -108,6 +108,9 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 	changes = []settings.Change{{Owner: h.Rcpt, Kind: what, Name: h.ID, Value: "yes"}}
 	if what == settings.Release {
 		changes[0].Value += h.scanned
+		if h.ByRule && isVirus(h.Rule) {
+			a.Reply += " " + h.Reason
+		}
 	}
 	if what == settings.Delete && h.State == Released && h.entry == nil { // it may not have passed yet
 		changes = append(changes, settings.Change{Owner: h.Rcpt, Kind: settings.Release, Name: h.ID})

@@ -26,12 +26,12 @@ func (c *Pages) Treat(q *web.Call, rcpt, id, act string, o quarantine.Options) (
 	if act == settings.Release && !held.IsStray() && !c.rights.May(q.Who, held.Rcpt, web.ReleaseRight) {
 		act = settings.Ask
 	}
-	if act == settings.Release && c.lacksWarning(q, held) {
+	if !q.JSON {
+		o.DespiteVirus = q.Form("despite_virus") != ""
+	}
+	if act == settings.Release && c.lacksWarning(q, held, o) {
 		told := &web.Failure{Status: http.StatusConflict, Text: held.Reason + " Open the message if you still want it."}
 		return held, quarantine.Answer{}, errors.Join(ErrUnwarned, told)
-	}
-	if !q.JSON {
-		o.DespiteVirus = isWarned(q, held)
 	}
 	answer, err := mail.decide(q, held, act, o)
 	if answer.Failed { // a virus scanner may hold it now
@@ -93,17 +93,16 @@ func NameWarning(h quarantine.Held) (name string) {
 
 // lacksWarning reports whether a form would release a virus, or a copy of what staff have reported, without having warned of
 // it: its page is older than that news, or is a list that could not look the message up. Programs get the warning as a
-// field, and have despite_virus in place of warned.
-func (c *Pages) lacksWarning(q *web.Call, h quarantine.Held) bool {
+// field, and only a late virus holds them up.
+func (c *Pages) lacksWarning(q *web.Call, h quarantine.Held, o quarantine.Options) bool {
 	if q.JSON || h.State == quarantine.Released || c.Asks(q.Who, h) {
 		return false
 	}
-	return !isWarned(q, h) && (IsFlagged(h) || account.WarnsOfReport(h.Reason))
-}
-
-// isWarned reports whether a form comes from a page that has shown a message's present warning.
-func isWarned(q *web.Call, h quarantine.Held) bool {
-	return slices.Contains(q.PostForm["warned"], NameWarning(h)) || q.URL.Query().Get("warned") == NameWarning(h)
+	if h.HasLateVirus && !o.DespiteVirus { // only the message's own button says that
+		return true
+	}
+	isWarned := slices.Contains(q.PostForm["warned"], NameWarning(h)) || q.URL.Query().Get("warned") == NameWarning(h)
+	return !isWarned && (IsFlagged(h) || account.WarnsOfReport(h.Reason))
 }
 
 // NotSaved returns what to tell somebody whose decision was not saved, because the message could not

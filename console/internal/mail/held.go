@@ -196,6 +196,9 @@ func (c *Pages) showHeld(q *web.Call) (any, error) {
 // IsDelivered reports whether the message has been delivered from the vault's held mail.
 func (m *HeldMessage) IsDelivered() bool { return m.IsStored() && m.State == quarantine.Released }
 
+// IsDangerous reports whether the page advises against delivering the message.
+func (m *HeldMessage) IsDangerous() bool { return m.Phishing || m.HasLateVirus }
+
 // A treatment is a decision about a held message.
 type treatment struct {
 	Rcpt  string `json:"rcpt"`
