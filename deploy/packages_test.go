@@ -33,7 +33,7 @@ func TestPackageScripts(t *testing.T) {
 		install, upgrade, remove []string
 	}{
 		{"rpm", "preset sluice.socket sluice.service; ", []string{"rpm", "--nodeps", "-i"}, []string{"rpm", "--nodeps", "-U"}, []string{"rpm", "-e", "sluice"}},
-		{"deb", "", []string{"dpkg", "-i"}, []string{"dpkg", "-i"}, []string{"dpkg", "--purge", "sluice"}},
+		{"deb", "", []string{"dpkg", "-i"}, []string{"dpkg", "--refuse-downgrade", "-i"}, []string{"dpkg", "--purge", "sluice"}},
 	} {
 		t.Run(c.format, func(t *testing.T) {
 			_, err := exec.LookPath(c.install[0])
@@ -67,7 +67,7 @@ func TestPackageScripts(t *testing.T) {
 				told = regexp.MustCompile(`--(quiet|no-reload) |daemon-reload\n|.*(is-active|MainPID).*\n`).ReplaceAll(told, nil)
 				return strings.ReplaceAll(string(told), "\n", "; ")
 			}
-			if told := run(c.install, smallPackage(t, c.format, "1.0.0")); told != c.preset {
+			if told := run(c.install, smallPackage(t, c.format, "0.9.0")); told != c.preset {
 				t.Errorf("installation: %q, want %q", told, c.preset)
 			}
 			const nextStep = "sluice setup example.test"
@@ -84,7 +84,7 @@ func TestPackageScripts(t *testing.T) {
 				t.Fatal(err)
 			}
 			writeFile(t, root+"/main", strconv.Itoa(main.Process.Pid)+"\n")
-			if told := run(c.upgrade, smallPackage(t, c.format, "1.1.0")); told != "" || strings.Contains(said, nextStep) {
+			if told := run(c.upgrade, smallPackage(t, c.format, "0.10.0")); told != "" || strings.Contains(said, nextStep) {
 				t.Errorf("upgrade: %q\n%s", told, said)
 			}
 			if err := main.Wait(); err == nil || err.Error() != "signal: user defined signal 2" {

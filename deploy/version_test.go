@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"helm.sh/helm/v3/pkg/chartutil"
 )
 
 func TestCheckTag(t *testing.T) {
@@ -59,8 +61,17 @@ func TestVersionOfEachSource(t *testing.T) {
 		}
 	}
 	later := describe("cd origin; commit 2026-12-24T09:30:01Z")
-	order := []string{"0.0.0+20261229094556.57722fb", number, first, first + ".changed", later}
+	// As text, 0.10.0 would come before 0.9.0. The number also counts for more than the time.
+	order := []string{"0.0.0+20261229094556.57722fb", "0.9.0", "0.9.0+20990101000000.12bc94a", number, first, first + ".changed", later}
 	for i, newer := range order[1:] {
 		runShell(t, top, `set -x; dpkg --compare-versions "$1" lt "$2"; [ "$(rpm --eval "%{lua:print(rpm.vercmp('$1', '$2'))}")" = -1 ]`, order[i], newer)
+	}
+}
+
+// As text, 1.10.0 would come before 1.9.0.
+func TestHelmTakesTheChartForNewer(t *testing.T) {
+	chart := must(chartutil.LoadChartfile("chart/Chart.yaml"))
+	if !chartutil.IsCompatibleRange(">1.9.0", chart.Version) {
+		t.Errorf("%s is no upgrade from 1.9.0", chart.Version)
 	}
 }
