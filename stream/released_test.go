@@ -49,3 +49,11 @@ func TestReleasedNotesOpen(t *testing.T) {
 		return fmt.Sprint(c.Deferred, isExact, isReply, " ", reply(c.reply))
 	}, "false false true 250 2.0.0 stored", "true true false 250 2.0.0 stored")
 }
+
+// Two messages are held for only one of their recipients. One has come once, and the other twice.
+func TestReleasedTurnsOfHeldMailOpen(t *testing.T) {
+	var s Server
+	s.initNotes()
+	wantReleasedNotes(t, released.Ninth, &s.turns, func(w wait) string { return fmt.Sprint(w.turn, w.left, w.most, " ", w.hold) },
+		"1048579 0 1 70a5229fb63595c75c8bd969fdd24a80", "1048579 1 1 6068debea81bd750eeae44d32a289df8")
+}

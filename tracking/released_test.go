@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/filter/tally"
 	"sluice/internal/mail/retries"
 	"sluice/internal/testkit/released"
 	"sluice/policy"
@@ -208,4 +209,49 @@ func TestReleasedPodSearchesWithAliases(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})
+}
+
+func TestReleasedMarksInSegmentsAreRead(t *testing.T) {
+	released.Ninth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		archive := archiveOf()
+		archive.Stores, archive.Keys = []store.Store{released.Ninth.Store(t)}, released.Keys()
+		l := NewLog(New(Config{Now: time.Now}), nil, archive)
+		find := func(from string) *Outcome {
+			r, err := l.Search(t.Context(), Query{Owners: everybody, From: from})
+			if err != nil || len(r.Mail) != 1 {
+				t.Fatalf("%s: got %+v, %v", from, r.Mail, err)
+			}
+			return &r.Mail[0]
+		}
+		if o := find("both@partner.test"); len(o.To) != 2 || o.tenantOf(&o.To[0]) != "school" || o.tenantOf(&o.To[1]) != "" {
+			t.Errorf("got %+v, want a recipient of school and one without a tenant", o.To)
+		}
+		if f := find("kim@partner.test").Findings[0]; f.Rule != "attachment.banned" || f.File != "" || f.Detail != "" {
+			t.Errorf("the erased finding is %+v", f)
+		}
+		for from, want := range map[string]tally.Why{"links@partner.test": tally.LinksCap, "locked@partner.test": tally.TrustCap} {
+			if all := find(from).Findings; !slices.ContainsFunc(all, func(f Finding) bool { return f.Note.Why == want }) {
+				t.Errorf("%s: none of %+v has the reason %q", from, all, want)
+			}
+		}
+	})
+}
+
+// The release asks for malware, and then erases the findings of its recipient.
+func TestReleasedPodSearchesAKindAndErasesFindings(t *testing.T) {
+	readCall := func(name string) []byte { return []byte(released.Ninth.Read(t, "calls/"+name)) }
+	virus := ordinary(1, minutesAgo(1))
+	virus.Verdict, virus.Rule, virus.To[0].Address = "rejected", "antivirus.infected", "ida@school.test"
+	virus.Findings = []Finding{{Module: "antivirus", Rule: virus.Rule, File: "results.exe"}}
+	l := one(atNoon(), ordinary(2, minutesAgo(2)), virus)
+	for _, text := range [][]byte{readCall("32-answer"), l.answerSearch(t.Context(), readCall("32-call"))} {
+		logs, nodes := pods(atNoon(), "asking", "answering")
+		nodes[1].Handle(searchCall, func(context.Context, []byte) []byte { return text })
+		if got := ids(t, logs[0], Query{Owners: everybody}); !slices.Equal(got, []string{virus.ID}) || !strings.Contains(string(text), `"Kind":"malware"`) {
+			t.Errorf("got %q from %s", got, text)
+		}
+	}
+	if got, want := l.answerErase(t.Context(), readCall("36-call")), readCall("36-answer"); !slices.Equal(got, want) {
+		t.Errorf("got the answer %q, want %q", got, want)
+	}
 }

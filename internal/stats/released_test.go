@@ -36,3 +36,15 @@ func TestReleasedMonthHasItsKinds(t *testing.T) {
 		t.Errorf("got %+v, want %v and 2 refusals by the server", row, want)
 	}
 }
+
+func TestReleasedReportsOfStaffAreCounted(t *testing.T) {
+	w := newWorld(t, 0)
+	c := New(Config{
+		Stores: store.NewSet(released.Ninth.Store(t)), Keys: released.Keys(), Pods: w.start(), Log: slog.Default(),
+		Now: func() time.Time { return time.Date(2027, 1, 3, 0, 0, 0, 0, time.UTC) },
+	})
+	row := c.Read(t.Context(), []string{"2027-01"}, Selection{Tenant: All}).Tables["2027-01"].rowOf(All)
+	if row.Counts[StaffSpam] != 2 || row.Counts[StaffHam] != 1 {
+		t.Errorf("got %+v, want 2 reports of spam by staff, and 1 of good mail", row)
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"sluice/cluster"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/testkit/released"
+	"sluice/internal/testkit/smtptest"
 	"sluice/store"
 )
 
@@ -70,5 +71,24 @@ func TestReleasedSnapshotOpens(t *testing.T) {
 		if labels, _ := pod.Labels([]byte("sender 1 seen\x00partner.test")); labels[0] == 0 {
 			t.Errorf("partner.test was never seen; the entries are %v", pod.Entries())
 		}
+	})
+}
+
+// A pod of the release that had no store has removed an entry. The stores still have it, from a minute earlier.
+func TestReleasedStampKeepsAnEntryRemoved(t *testing.T) {
+	var tokens released.Tokens
+	released.Ninth.ReadJSON(t, "tokens.json", &tokens)
+	smtptest.Bubble(t, func(t *testing.T) {
+		time.Sleep(time.Until(tokens.Time) - time.Minute)
+		s, m := newShaky("one"), newMemory()
+		first := startPod(t, newMemory(), s)
+		first.set("removed", "1", day)
+		first.set("kept", "1", day)
+		first.kill()
+		time.Sleep(time.Minute)
+		for key, value := range released.Ninth.Registers(t, numbering.KeptRegister) {
+			m.Put(numbering.KeptRegister, key, value, stampLife)
+		}
+		startPod(t, m, s).want("after the rollout", "kept=1")
 	})
 }

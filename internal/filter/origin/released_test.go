@@ -60,3 +60,24 @@ func TestReleasedCopiesAreFound(t *testing.T) {
 		}
 	})
 }
+
+// The release asks for links to parcel.test, which its stored lure has.
+func TestReleasedSearchForALinkIsAnswered(t *testing.T) {
+	released.Ninth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		readCall := func(name string) []byte { return []byte(released.Ninth.Read(t, "calls/"+name)) }
+		objects := sealed.Objects{Stores: store.NewSet(released.Ninth.Store(t)), Keys: released.Keys()}
+		m := New(beside{}, &Archive{Objects: objects, Keep: 24 * time.Hour})
+		o, err := m.Find(t.Context(), "7RZN77S0JJZ2Z.1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.inherit([]Origin{o})
+		var theirs, ours recalled
+		if !decode(readCall("55-answer"), &theirs) || len(theirs.Copies) != 1 || theirs.Copies[0].Links == 0 {
+			t.Fatalf("the release's answer gives %+v", theirs)
+		}
+		if !decode(m.answerCopies(t.Context(), readCall("55-call")), &ours) || !slices.Equal(ours.Copies, theirs.Copies) {
+			t.Errorf("got the copies %+v, want %+v", ours.Copies, theirs.Copies)
+		}
+	})
+}

@@ -31,6 +31,7 @@ const (
 	Sixth   Release = "8725c83b"
 	Seventh Release = "8408f020"
 	Eighth  Release = "58c5d326"
+	Ninth   Release = "12bc94a6"
 
 	// Trial has the samples that Third wrote for an installation without tenants. It has no tokens of its own.
 	Trial = Third + "/trial"
@@ -46,7 +47,7 @@ func Keys() seal.Keys { return seal.New([]byte("console-secret-of-the-released-s
 
 // Each runs f as a subtest for each release.
 func Each(t *testing.T, f func(t *testing.T, r Release)) {
-	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth} {
+	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth} {
 		t.Run(string(r), func(t *testing.T) { f(t, r) })
 	}
 }
@@ -114,6 +115,12 @@ type Tokens struct {
 	// The eighth release has these, and Token, ByPortal and ByCommand.
 	ToLists     string // a mailed sign-in link that leads to the lists of ann@school.test
 	VaultDigest string // a link from the digest of sue@shop.test, whose mail is in the vault
+
+	// The ninth release has these. It made Cookie, SignIn, Device and an enrolment of it@school.test after a sign-out.
+	Ended        map[string]string // by address, the cookies of sessions that a sign-out has ended
+	Returned     string            // a cookie of kim@back.test from after the return of that domain
+	ForReader    string            // a link from the digest of desk@school.test, which bea@school.test got
+	AfterSignOut string            // one from a digest that was due in the minute in which uma@school.test was signed out
 }
 
 // Bubble runs f in virtual time, from the moment when the samples were made, so that none has expired.

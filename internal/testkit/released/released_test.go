@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"sluice/internal/version"
 )
 
 func TestEachFormatHasAReleasedSample(t *testing.T) {
@@ -25,9 +27,12 @@ func TestEachFormatHasAReleasedSample(t *testing.T) {
 			continue
 		}
 		since, sample := cells[1], cells[5]
-		writer, isReleased := map[string]Release{"0.1.0": Second, "0.2.0": Second, "0.3.0": Third, "0.4.0": Fourth, "0.5.0": Fifth, "0.6.0": Sixth, "0.7.0": Seventh, "0.8.0": Eighth}[since]
+		writer, isReleased := map[string]Release{
+			"0.1.0": Second, "0.2.0": Second, "0.3.0": Third, "0.4.0": Fourth, "0.5.0": Fifth,
+			"0.6.0": Sixth, "0.7.0": Seventh, "0.8.0": Eighth, "0.9.0": Ninth,
+		}[since]
 		switch {
-		case !isReleased && since != "0.9.0":
+		case !isReleased && since != version.Number:
 			t.Errorf("%s: %q is no release", cells[0], since)
 		case strings.HasPrefix(sample, "none: "):
 		case isReleased == (sample == "not released"):

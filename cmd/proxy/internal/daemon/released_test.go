@@ -92,7 +92,7 @@ func TestReleasedBucketOpens(t *testing.T) {
 		}
 		for _, h := range answers["/quarantine"].(map[string]any)["held"].([]any) {
 			h := h.(map[string]any)
-			if got := inForce.Released(ann, h["id"].(string)); h["where"] == "sender" && got != (h["state"] == "released") {
+			if got := inForce.Released(mailbox(h["rcpt"].(string)), h["id"].(string)); h["where"] == "sender" && got != (h["state"] == "released") {
 				t.Errorf("mail from %s is %s, but policy says that its release is %v", h["from"], h["state"], got)
 			}
 		}

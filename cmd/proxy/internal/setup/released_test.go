@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/internal/testkit/released"
+	"sluice/stream/wire"
 )
 
 func TestReleasedAnswersAreRecalled(t *testing.T) {
@@ -74,4 +75,16 @@ func TestReleasedConfigurationLoadsAndStays(t *testing.T) {
 	before := h.snapshot()
 	wantWords(t, h.mustSetup(Answers{}, false, ""), "This host is set up")
 	h.wantUnchanged(before)
+}
+
+func TestReleasedRefusalIsFound(t *testing.T) {
+	folder := t.TempDir() // only the user's own files count, so the sample is copied
+	if err := os.CopyFS(folder, os.DirFS(released.Ninth.Path(t, "tries"))); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("TMPDIR", folder)
+	to, err := wire.ParsePath("postmaster@school.test")
+	if got := findRefusal("127.0.0.1:25902", to); err != nil || got != "554 5.7.1 Client host rejected" {
+		t.Errorf("got %q, %v", got, err)
+	}
 }
