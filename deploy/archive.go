@@ -32,7 +32,7 @@ func writeArchive(dist string, b binary) error {
 	folder := "sluice-" + b.number() + "-linux-" + b.arch
 	places := strings.NewReplacer(
 		"/usr/bin/", "",
-		"/etc/sluice/", "",
+		"/usr/share/sluice/", "",
 		"/usr/lib/systemd/system/", "systemd/",
 		documents+"copyright", "LICENSE",
 		documents, "",

@@ -13,7 +13,7 @@ import (
 )
 
 // ownedFolders matches the folders that a host may not have without the package. rpm removes only folders that a package owns.
-var ownedFolders = regexp.MustCompile(`^/usr/share/(doc/sluice|bash-completion|zsh)/`)
+var ownedFolders = regexp.MustCompile(`^/usr/share/(sluice|doc/sluice|bash-completion|zsh)/`)
 
 // pack writes a package of the format deb or rpm.
 func pack(dist, format string, b binary) error {

@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/goreleaser/nfpm/v2"
+	"github.com/goreleaser/nfpm/v2/files"
 )
 
 // systemctl records its arguments, and reads the main process from a file.
@@ -38,19 +41,7 @@ func TestPackageScripts(t *testing.T) {
 		t.Run(c.format, func(t *testing.T) {
 			_, err := exec.LookPath(c.install[0])
 			needPeer(t, err)
-			root := t.TempDir()
-			copyShell(t, root)
-			for _, folder := range []string{"/run/systemd/system", "/var/lib/dpkg/info", "/var/lib/dpkg/updates"} {
-				if err := os.MkdirAll(root+folder, 0o755); err != nil {
-					t.Fatal(err)
-				}
-			}
-			writeFile(t, root+"/var/lib/dpkg/status", "")
-			writeFile(t, root+"/dev/null", "")
-			writeFile(t, root+"/usr/bin/systemctl", systemctl)
-			if err := os.Chmod(root+"/usr/bin/systemctl", 0o755); err != nil {
-				t.Fatal(err)
-			}
+			root := makeRoot(t)
 			var said string
 			run := func(command []string, args ...string) string {
 				t.Helper()
@@ -100,6 +91,9 @@ func TestPackageScripts(t *testing.T) {
 			if err != nil || !strings.Contains(said, "asked for setup --way-back") || !strings.Contains(said, "rm -r /etc/sluice /var/lib/sluice\n") {
 				t.Errorf("removal: %v\n%s", err, said)
 			}
+			if _, err := os.Stat(root + "/etc/sluice/sluice.yaml"); (err == nil) != (c.format == "rpm") {
+				t.Errorf("a purge deletes the configuration, and a removal keeps it: %v", err)
+			}
 			if left := runShell(t, root, `find . -path './usr/share/*' | grep -E 'sluice|zsh|bash' || true`); left != "" {
 				t.Errorf("removal leaves:\n%s", left)
 			}
@@ -107,14 +101,95 @@ func TestPackageScripts(t *testing.T) {
 	}
 }
 
-// copyShell copies this machine's shell into root, and the libraries that it needs.
-func copyShell(t *testing.T, root string) {
+// Whatever a site has made of its configuration outlasts each change of the package, and nobody is asked.
+func TestPackagesKeepTheConfiguration(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("root: nobody else may install packages")
+	}
+	for _, c := range []struct{ format, tool, install, remove string }{
+		{"rpm", "rpm", "--nodeps --excludedocs --oldpackage -U", "-e"},
+		// The dpkg.cfg of this machine may answer questions.
+		{"deb", "dpkg", "--refuse-confold,confnew,confdef --force-unsafe-io --path-exclude=/usr/share/doc/* -i", "-r"},
+	} {
+		t.Run(c.format, func(t *testing.T) {
+			t.Parallel()
+			_, err := exec.LookPath(c.tool)
+			needPeer(t, err)
+			earlier, present := c.install+" "+earlierPackage(t, c.format), c.install+" "+smallPackage(t, c.format, "0.10.0")
+			const edit = "echo '# ours' >> sluice.yaml; chown 1:2 sluice.yaml; chmod 640 sluice.yaml"
+			for name, site := range map[string]struct {
+				first, change string
+				then          []string
+			}{
+				"untouched": {earlier, ":", []string{present}},
+				"deleted":   {earlier, "rm sluice.yaml", []string{present}},
+				"edited":    {earlier, edit, []string{present, earlier}},
+				"a link":    {earlier, "echo '# ours' > ours; ln -sf ours sluice.yaml", []string{present, earlier}},
+				"new":       {present, "grep -q ^hostname: sluice.yaml; " + edit, []string{earlier, present, c.remove + " sluice", present}},
+			} {
+				root := makeRoot(t)
+				run := func(args string) { runShell(t, root, "set -f; "+c.tool+` --root="$PWD" `+args) }
+				show := func() string {
+					return runShell(t, root+"/etc/sluice", `find . ! -type d ! -name '*.rpmnew' -printf '%p %M %U:%G ' -exec cksum {} ';' | sort`)
+				}
+				run(site.first)
+				runShell(t, root+"/etc/sluice", site.change)
+				want := show()
+				for _, step := range site.then {
+					run(step)
+					if got := show(); got != want {
+						t.Errorf("%s, after %s:\n%s\nwant:\n%s", name, step, got, want)
+					}
+				}
+			}
+		})
+	}
+}
+
+// earlierPackage makes a package that owns the configuration, as those up to 0.9.0 do.
+func earlierPackage(t *testing.T, format string) string {
 	t.Helper()
-	libraries, err := exec.Command("ldd", "/bin/sh").Output()
+	dist := t.TempDir()
+	writeFile(t, dist+"/sample", "# An earlier sample\n")
+	info := &nfpm.Info{Name: "sluice", Arch: runtime.GOARCH, Version: "0.9.0", Maintainer: "Sluice"}
+	info.Contents = files.Contents{{Source: dist + "/sample", Destination: "/etc/sluice/sluice.yaml", Type: files.TypeConfigNoReplace}}
+	file := must(os.Create(dist + "/earlier." + format))
+	defer file.Close()
+	if err := must(nfpm.Get(format)).Package(nfpm.WithDefaults(info), file); err != nil {
+		t.Fatal(err)
+	}
+	return file.Name()
+}
+
+// makeRoot returns a folder with all that rpm, dpkg and the package's scripts need.
+func makeRoot(t *testing.T) string {
+	t.Helper()
+	root := t.TempDir()
+	for _, program := range []string{"/bin/sh", "/bin/mv", "/bin/rm", "/usr/bin/install"} {
+		copyProgram(t, root, program)
+	}
+	for _, folder := range []string{"/run/systemd/system", "/var/lib/dpkg/info", "/var/lib/dpkg/updates"} {
+		if err := os.MkdirAll(root+folder, 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	writeFile(t, root+"/var/lib/dpkg/status", "")
+	writeFile(t, root+"/dev/null", "")
+	writeFile(t, root+"/usr/bin/systemctl", systemctl)
+	if err := os.Chmod(root+"/usr/bin/systemctl", 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return root
+}
+
+// copyProgram copies a program of this machine into root, and the libraries that it needs.
+func copyProgram(t *testing.T, root, program string) {
+	t.Helper()
+	libraries, err := exec.Command("ldd", program).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range append(regexp.MustCompile(`/\S+`).FindAllString(string(libraries), -1), "/bin/sh") {
+	for _, name := range append(regexp.MustCompile(`/\S+`).FindAllString(string(libraries), -1), program) {
 		content, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

@@ -52,9 +52,26 @@ func liveThroughUpgrade(t *testing.T) {
 func (w *week) upgrade() {
 	version := strings.TrimSpace(w.run("dpkg-deb -f dist/*.deb Version"))
 	w.run("cp dist/*.deb sluice_" + commit{version: version}.number() + "_amd64.deb")
-	w.run("echo force-confold > /etc/dpkg/dpkg.cfg.d/keep") // the manual's answer if dpkg asks about sluice.yaml
-	w.t.Log(w.replaceProcess(readBlocks(w.t, "install.md", "## Upgrade")[0]))
+	w.t.Log(w.replacePackage(readBlocks(w.t, "install.md", "## Upgrade")[0]))
 	w.want(w.run("sluice cluster status"), "v"+version)
+}
+
+// installEarlier installs this program in a package that has another sample as a conffile, as those up to 0.9.0 do.
+const installEarlier = `umask 022; dpkg-deb --raw-extract dist/*.deb earlier
+	sed -i 's/^Version:.*/Version: 0.0.1/' earlier/DEBIAN/control
+	sed '1i # An earlier sample' earlier/usr/share/sluice/sluice.yaml > earlier/etc/sluice/sluice.yaml
+	echo /etc/sluice/sluice.yaml > earlier/DEBIAN/conffiles
+	rm earlier/DEBIAN/postrm
+	dpkg-deb -Znone --build earlier; dpkg -i earlier.deb`
+
+// replacePackage is replaceProcess for commands that install a package. Nobody answers dpkg, and the configuration has to stay.
+func (w *week) replacePackage(script string) string {
+	w.t.Helper()
+	const show = "stat -c '%U %G %a' /etc/sluice/sluice.yaml; sha256sum /etc/sluice/sluice.yaml"
+	before := w.run(show)
+	out := w.replaceProcess(script)
+	w.want(w.run(show), before)
+	return out
 }
 
 // sendDuring sends mail from before an event until after it. Each message must arrive once. A sender may have to

@@ -24,7 +24,7 @@ func TestFirstWeek(t *testing.T) {
 // liveWithDefaults answers no question, and purges the package without reading the manual first.
 func liveWithDefaults(t *testing.T) {
 	w := beginWeek(t, newDebian(t, reachFar), startInternet(t), "")
-	w.run(w.manual.install)
+	w.run(installEarlier)                                      // releaseFromDigest upgrades it
 	w.want(w.run(w.manual.plan), "installed, not running yet") // clamd has no signatures
 	w.run(w.manual.move)
 	w.takeOver(w.run(w.manual.apply), newBrowser(t, nil))
@@ -595,8 +595,8 @@ func (w *week) releaseFromDigest(l letter) {
 	// upgrade of the package, which forgets nothing. If that ends after 8, the digest comes a minute later.
 	morning := time.Now().Add(6 * time.Second).Truncate(time.Second)
 	w.write("/usr/share/zoneinfo/Test/Morning", formatZone(8*time.Hour-morning.Sub(morning.Truncate(24*time.Hour))))
-	w.replaceProcess(`echo 'digest: {at: ["08:00"], zone: Test/Morning}' >> /etc/sluice/sluice.yaml
-` + strings.Replace(w.manual.install, "install", "install --reinstall -o Dpkg::Options::=--force-confold", 1))
+	w.run(`echo 'digest: {at: ["08:00"], zone: Test/Morning}' >> /etc/sluice/sluice.yaml`)
+	w.replacePackage(strings.Replace(w.manual.install, "install", "install --reinstall", 1))
 
 	digest := strings.ReplaceAll(awaitFile(w.t, findMailbox(l), "filter@example.test"), "=\n", "") // quoted-printable breaks lines
 	link := strings.TrimSpace(regexp.MustCompile(`https://mx\.example\.test[:\d]*/q/[\w.~-]+\s`).FindString(digest))

@@ -13,7 +13,7 @@ umask: 0o022
 recommends: [ca-certificates]
 rpm:
   buildhost: localhost
-  requires: {post: [/bin/sh]}   # else a new system may get the package before its shell
+  requires: {post: [/bin/sh, coreutils]}   # else a new system may get the package before these
 
 contents:
   - {src: "${BINARY}", dst: /usr/bin/sluice, expand: true, file_info: {mode: 0755}}
@@ -23,7 +23,10 @@ contents:
   - {src: "${BINARY}.zsh", dst: /usr/share/zsh/vendor-completions/_sluice, expand: true, packager: deb}
   - {src: "${BINARY}.zsh", dst: /usr/share/zsh/site-functions/_sluice, expand: true, packager: rpm}
   - {dst: /etc/sluice, type: dir}
-  - {src: packages/sluice.yaml, dst: /etc/sluice/sluice.yaml, type: config|noreplace}
+  # The configuration is the site's, and postinstall only copies the sample there. dpkg would ask about a conffile
+  # whenever the sample changes. rpm has to know the name, or it takes away the file that an earlier package owned.
+  - {src: packages/sluice.yaml, dst: /usr/share/sluice/sluice.yaml}
+  - {dst: /etc/sluice/sluice.yaml, type: ghost, packager: rpm}
   - {src: systemd/sluice.service, dst: /usr/lib/systemd/system/sluice.service}
   - {src: systemd/sluice.socket, dst: /usr/lib/systemd/system/sluice.socket}
   - {src: systemd/sluice-acme.socket, dst: /usr/lib/systemd/system/sluice-acme.socket}
