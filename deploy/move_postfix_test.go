@@ -40,7 +40,8 @@ var postfixHosts = []hostKind{
 	{
 		name: "an access map requires TLS of one sender",
 		prepare: `echo 'sender1.test reject_plaintext_session' > /etc/postfix/tls; postmap /etc/postfix/tls
-			postconf -e 'smtpd_sender_restrictions=check_sender_access hash:/etc/postfix/tls' plaintext_reject_code=530`,
+			postconf -e 'smtpd_sender_restrictions=check_sender_access hash:/etc/postfix/tls' plaintext_reject_code=530
+			postconf -e smtpd_tls_req_ccert=yes # without effect, as TLS is optional`,
 		probes: []probe{toAnn},
 		says:   []string{"tls: may", "reject_plaintext_session"},
 	},

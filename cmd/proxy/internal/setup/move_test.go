@@ -19,7 +19,9 @@ func TestPlanSaysWhatChanges(t *testing.T) {
 		want, never        string
 	}{
 		"a balancer":             {"smtp/inet/postscreen_upstream_proxy_protocol = haproxy", "", "--force", "postconf"},
-		"client certificates":    {"smtpd_tls_req_ccert = yes", "", "--force", "postconf"},
+		"client certificates":    {"smtpd_tls_req_ccert = yes\nsmtpd_tls_security_level = encrypt", "", "--force", "postconf"},
+		"the same, in old words": {"smtpd_tls_req_ccert = YES\nsmtpd_enforce_tls = YES", "", "--force", "postconf"},
+		"the same, TLS optional": {"smtpd_tls_req_ccert = yes\nsmtpd_tls_security_level = may", "", "To go on", "ccert"},
 		"TLS at port 25 only":    {"smtp/inet/smtpd_tls_security_level = encrypt", "", "requires TLS", "--force"},
 		"TLS but for port 25":    {"smtpd_tls_security_level = encrypt\nsmtp/inet/smtpd_tls_security_level = may", "", "tls: none", "requires TLS"},
 		"TLS in a class":         {"smtpd_restriction_classes = safe\nsafe = reject_plaintext_session", "", "tls: may", "requires TLS"},

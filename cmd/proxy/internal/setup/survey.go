@@ -23,7 +23,6 @@ var changedSettings = []struct {
 }{
 	{"smtpd_upstream_proxy_protocol", regexp.MustCompile(`haproxy`), true, behindBalancer},
 	{"postscreen_upstream_proxy_protocol", regexp.MustCompile(`haproxy`), true, behindBalancer},
-	{"smtpd_tls_req_ccert", regexp.MustCompile(`(?i)yes`), true, "Sluice cannot pass on a client's certificate, so no mail would arrive. Turn that setting off for port 25."},
 	{"inet_protocols", regexp.MustCompile(`^ipv6$`), true, "Without IPv4 it cannot listen at 127.0.0.1, and would not start. Set that to all."},
 	{"inet_interfaces", regexp.MustCompile(`^(loopback-only|localhost)$`), false, "Unlike it, Sluice will take mail from everywhere."},
 	{"smtpd_sasl_auth_enable", regexp.MustCompile(`(?i)yes`), false, "Sluice offers no login at port 25. Clients on other hosts that log in there have to use port 587."},
@@ -56,8 +55,12 @@ func (p *Plan) surveyPostfix(ctx context.Context) {
 			say("Postfix has %s. %s", name+found, c.sentence)
 		}
 	}
-	level := pf.readIncoming("smtpd_tls_security_level")
-	if level == "encrypt" || level == "" && pf.readIncoming("smtpd_enforce_tls") == yes || slices.Contains(always, plaintextRule) {
+	has := func(setting, value string) bool { return strings.EqualFold(pf.readIncoming(setting), value) }
+	enforcesTLS := has("smtpd_tls_security_level", "encrypt") || has("smtpd_tls_security_level", "") && has("smtpd_enforce_tls", yes)
+	if enforcesTLS && has("smtpd_tls_req_ccert", yes) { // Postfix ignores it where TLS is optional
+		p.riskf("Postfix has smtpd_tls_req_ccert = yes. Sluice cannot pass on a client's certificate, so no mail would arrive. Turn that setting off for port 25.")
+	}
+	if enforcesTLS || slices.Contains(always, plaintextRule) {
 		p.requireTLS()
 	} else if strings.Contains(all, plaintextRule) {
 		p.server.TLS = "may"
