@@ -21,7 +21,7 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	case p.weighRisks(): // the server should not leave its port then
 		p.problems = append(p.problems, p.formatRisks())
 	case len(p.move) > 0:
-		p.failf("Port 25 still belongs to Postfix, whose settings setup does not change. Move it:\n%s", formatCommands(p.move...))
+		p.failf("Port 25 still belongs to Postfix, whose settings setup does not change. Move it:\n%s%s", formatCommands(p.move...), p.describeLocalMail())
 	case p.eximHasPort:
 		p.failf("Port 25 still belongs to Exim. Move it as in %s.", eximGuide)
 	}
@@ -37,7 +37,7 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 		return p.explain(err.Error(), "Nothing was changed.")
 	}
 	if err := p.start(ctx, len(w.made) > 0); err != nil {
-		return p.explain(fmt.Sprintf("The service does not start (%v). \"journalctl -u sluice\" has the reason.", err),
+		return p.explain(fmt.Sprintf("The service does not start (%v). \"journalctl -u sluice -u sluice.socket\" has the reason.", err),
 			"Its files are complete, and stay. Fix the cause, and run \"sluice setup --apply\" again.")
 	}
 	_ = os.Remove(p.host.path(answersFile)) // the configuration has the same
@@ -71,7 +71,7 @@ func (p *Plan) explain(cause, state string) error {
 	case len(p.move) > 0 || p.isPort25Taken():
 	case p.isBehind:
 		state += " Senders wait while port 25 is closed. To give it back to Postfix:\n" + formatCommands(p.postfix.listReturn(p.server.Address)...)
-	case p.sharesPort && p.postfix != nil:
+	case p.hasPostfixLeft():
 		state += " To give port 25 back to Postfix:\n" + formatCommands(p.postfix.listReturn("")...)
 	case p.host.isOwn(p.server.Address):
 		state += " Senders wait while port 25 is closed. The way back is to let your mail server listen there again."

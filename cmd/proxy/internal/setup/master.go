@@ -168,6 +168,9 @@ func (p *postfix) listOthersDisabled() []string {
 	})
 }
 
+// hasClosedPort reports whether a service of port 25 is turned off.
+func (p *postfix) hasClosedPort() bool { return len(p.listOthersDisabled()) < len(p.listDisabled()) }
+
 // formatClose returns the command that turns services off, and keeps their lines in master.cf.
 func formatClose(services []string) string {
 	return "postconf -e " + shell.QuoteWord("master_service_disable="+strings.Join(services, ","))

@@ -108,6 +108,54 @@ func TestHostThatIsSetUpKeepsItsPorts(t *testing.T) {
 	}
 }
 
+func TestPortIsSharedOnlyWithPostfixThatCan(t *testing.T) {
+	for version, shares := range map[string]bool{"": false, "2.10.1": false, "3.5.25": false, "3.6.0": true, "3.10.2": true, "4.0-20270101": true} {
+		t.Run(version, func(t *testing.T) {
+			h := newHost(t)
+			h.installPostfix("")
+			h.outputs[askVersion] = version + "\n"
+			out := h.mustSetup(Answers{Domains: []string{"y.test"}}, false, "")
+			for words, want := range map[string]bool{loopbackMark: shares, socketDropInFile: shares, "have to use 127.0.0.1:10025": !shares} {
+				if strings.Contains(out, words) != want {
+					t.Errorf("want %q: %v, in:\n%s", words, want, out)
+				}
+			}
+		})
+	}
+}
+
+func TestOldPostfixThatOnlySendsLeavesThePort(t *testing.T) {
+	h := newHost(t)
+	h.installPostfix("")
+	h.outputs[askVersion] = "3.5.25\n"
+	wantWords(t, h.mustSetup(h.answers(), false, ""), "disable=smtp/inet'", "have to use the sendmail command")
+	h.outputs["postconf -Px"], h.taken = "master_service_disable = smtp/inet", nil
+	h.mustSetup(Answers{}, true, "")
+	wantWords(t, h.readReport(), "have to use the sendmail command", "postconf -X master_service_disable")
+}
+
+// 0.9.0 took every Postfix for one that can share the port, and left its files when the socket failed.
+func TestFailedSharingIsRepaired(t *testing.T) {
+	h := newHost(t)
+	h.movePostfix(h.server)
+	h.outputs["postconf -M"] += "127.0.0.1:25 inet n - y - - smtpd -o " + loopbackMark + "\n[::1]:25 inet n - y - - smtpd -o " + loopbackMark + "\n"
+	h.outputs["systemctl start"], h.taken = "!failed", []string{":25"}
+	a := Answers{Domains: []string{"y.test"}}
+	if _, err := h.setup(a, true, ""); err == nil || !h.has(socketDropInFile) {
+		t.Fatal("no failed start: ", err)
+	}
+	delete(h.outputs, "systemctl start")
+	h.outputs[askVersion] = "3.5.25\n"
+
+	const closed = "master_service_disable=smtp/inet,127.0.0.1:25/inet,[::1]:25/inet"
+	wantWords(t, h.mustSetup(a, false, ""), closed, "does not relay")
+	_, err := h.setup(Answers{}, true, "")
+	wantWords(t, fmt.Sprint(err), closed, "does not relay")
+	h.outputs["postconf -Px"], h.taken = closed, nil
+	h.mustSetup(Answers{}, true, "")
+	wantWords(t, h.readReport(), "postconf -X master_service_disable", "postconf -MX 127.0.0.1:25/inet")
+}
+
 func TestRelayhostIsNotProposedWhereItWouldHarm(t *testing.T) {
 	for _, setting := range []string{"smtp_tls_security_level = secure", "relay_domains = backup.test", "out/unix/smtp_bind_address = 192.0.2.9"} {
 		t.Run(setting[:10], func(t *testing.T) {

@@ -37,9 +37,11 @@ func isExim(program string) bool { return strings.HasPrefix(program, "exim") }
 // checkPorts looks for programs that have one of Sluice's ports.
 func (p *Plan) checkPorts(ctx context.Context) {
 	_, inactive := p.host.Run(ctx, nil, "systemctl", "is-active", "--quiet", "sluice.socket")
-	p.sharesPort = p.host.has(socketDropInFile) || p.postfix != nil && p.postfix.hasLoopbackPort("127.0.0.1") && !p.postfix.hasPublicPort()
+	canShare := p.postfix == nil || p.postfix.canSharePort()
+	isSetToShare := p.host.has(socketDropInFile) || p.postfix != nil && p.postfix.hasLoopbackPort("127.0.0.1") && !p.postfix.hasPublicPort()
+	p.sharesPort = canShare && isSetToShare
 	// A Postfix that does not run now would take the port at its next start.
-	mustLeave := p.postfix != nil && (p.isBehind || p.sharesPort) && p.postfix.hasPublicPort()
+	mustLeave := p.postfix != nil && (p.isBehind || isSetToShare) && p.postfix.hasPublicPort()
 	if inactive != nil { // else the ports are its own
 		mustLeave = p.checkPort25(ctx) || mustLeave
 		p.checkOtherPorts(ctx)
@@ -48,17 +50,35 @@ func (p *Plan) checkPorts(ctx context.Context) {
 		mustLeave = mustLeave || !p.isWritten && !p.postfix.hasLoopbackPort(address)
 	}
 	if mustLeave || len(p.move) > 0 {
-		p.sharesPort = p.sharesPort || !p.isWritten // a host that is set up keeps its ports
+		p.sharesPort = p.sharesPort || canShare && !p.isWritten // a host that is set up keeps its ports
 		p.move = append(p.move, p.postfix.listLeave(p.listKeptAddresses())...)
 	}
-	if p.sharesPort {
-		p.notef("Programs on this host keep localhost:25, where Postfix still answers. Their mail is not filtered, nor is mail that fetchmail or a tunnel brings there. Sluice answers at 127.0.0.2.")
-	} else if p.isBehind {
-		p.notef("Programs that log in at port 25 of this host, or send to other domains there, have to use %s or port 587 instead.", p.server.Address)
+	if p.isBehind || len(p.move) > 0 || p.hasPostfixLeft() {
+		p.notef("%s", p.describeLocalMail())
 	}
 	if p.chooseMailAddress() != ":25" && !p.isWritten {
 		p.notef("Sluice takes mail only by IPv4, as the Postfix of this host has no IPv6 (inet_protocols).")
 	}
+}
+
+// hasPostfixLeft reports whether this host has a Postfix that has made room for Sluice at port 25.
+func (p *Plan) hasPostfixLeft() bool {
+	return p.postfix != nil && (p.sharesPort || p.postfix.hasClosedPort())
+}
+
+// describeLocalMail says what becomes of the programs that send through Postfix at localhost:25.
+func (p *Plan) describeLocalMail() string {
+	if p.sharesPort {
+		return "Programs on this host keep localhost:25, where Postfix still answers. Their mail is not filtered, nor is mail that fetchmail or a tunnel brings there. Sluice answers at 127.0.0.2."
+	}
+	reason, instead := "", "the sendmail command"
+	if !p.postfix.canSharePort() {
+		reason = "Postfix before 3.6 cannot share port 25, so localhost:25 leads to Sluice, which does not relay. "
+	}
+	if p.isBehind {
+		instead = p.server.Address
+	}
+	return reason + "Programs that log in at port 25 of this host, or send to other domains there, have to use " + instead + " or port 587 instead."
 }
 
 // listKeptAddresses returns the addresses at which Postfix keeps port 25.

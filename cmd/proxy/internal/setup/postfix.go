@@ -2,6 +2,7 @@ package setup
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -14,6 +15,7 @@ import (
 type postfix struct {
 	settings map[string]string // a service's own as in "smtp/inet/content_filter"
 	services []service
+	version  string // as in "3.5.25"
 
 	domains    []string // for which it takes mail
 	subdomains []string // likewise, as in ".example.test"
@@ -48,6 +50,7 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 			p.services = append(p.services, words)
 		}
 	}
+	p.version, _ = h.Run(ctx, nil, "postconf", "-dh", "mail_version") // main.cf may name a false one, for the greeting
 	p.origin = p.readOrigin(h)
 	seen := map[string]bool{}
 	for _, name := range domainSettings {
@@ -102,6 +105,13 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 		}
 	}
 	return p
+}
+
+// canSharePort reports whether Postfix sets SO_REUSEPORT, as it does from version 3.6 on.
+func (p *postfix) canSharePort() bool {
+	var major, minor int
+	_, _ = fmt.Sscanf(p.version, "%d.%d", &major, &minor) // an unknown version counts as old, as that plan works with all
+	return major > 3 || major == 3 && minor >= 6
 }
 
 // readOrigin returns myorigin. Debian's Postfix also takes the name of a file, whose first line has it.

@@ -26,6 +26,9 @@ func (p *Plan) Propose(out io.Writer) error {
 		if p.host.mayAddDovecot() {
 			fmt.Fprintln(out, `"sluice dovecot add" installs Junk filing and Junk learning.`)
 		}
+		if len(p.move) > 0 {
+			fmt.Fprintln(out, p.formatMove()+p.describeLocalMail())
+		}
 		if p.llm != nil {
 			return p.llm.Propose(out)
 		}
@@ -69,10 +72,14 @@ func (p *Plan) Propose(out io.Writer) error {
 		fmt.Fprintf(out, "\nExim has to leave port 25 first, as in %s. Senders try again while it is closed.\n", eximGuide)
 	}
 	if len(p.move) > 0 {
-		fmt.Fprintf(out, "\nPostfix has to leave port 25 first. Senders try again while it is closed. As root:\n%s", formatCommands(p.move...))
+		fmt.Fprint(out, p.formatMove())
 	}
 	fmt.Fprintf(out, "\nTo go on, as root:\n%s", formatCommands(next))
 	return nil
+}
+
+func (p *Plan) formatMove() string {
+	return "\nPostfix has to leave port 25 first. Senders try again while it is closed. As root:\n" + formatCommands(p.move...)
 }
 
 // refuse returns the error of a plan that cannot be applied.

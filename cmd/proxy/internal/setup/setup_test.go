@@ -262,8 +262,11 @@ func TestClearTextOnlyIfAccepted(t *testing.T) {
 	wantWords(t, h.snapshot()[ConfigFile], "tls: may")
 }
 
+const askVersion = "postconf -dh mail_version"
+
 func (h *fakeHost) installPostfix(more string) {
 	h.taken = []string{":25"}
+	h.outputs[askVersion] = "3.7.11\n"
 	h.outputs["postconf -x"] = "myhostname = mx.y.test\nmyorigin = mx.y.test\nmessage_size_limit = 10240000\nmydestination = mx.y.test, localhost.y.test, localhost\n" +
 		"virtual_mailbox_domains = y.test, proxy:mysql:/etc/postfix/d.cf\nvirtual_alias_domains = hash:/v\nvirtual_alias_maps = hash:/v\n"
 	h.outputs["postconf -M"] = "smtp       inet  n       -       y       -       -       smtpd -o content_filter=scan\n" + more
@@ -293,7 +296,7 @@ func TestPlanForPostfix(t *testing.T) {
 	wantWords(t, h.snapshot()[ConfigFile], `"bob@mx.y.test": {thresholds: {quarantine: 6}}`, `"pat@y.test"`)
 	wantWords(t, h.snapshot()[ConfigFile], "\n  rules: {outgoing.sender: {off: true}}", "- other.test\n")
 	for _, line := range h.ran {
-		if strings.HasPrefix(line, "postconf") && !slices.Contains([]string{"postconf -M", "postconf -x", "postconf -Px"}, line) {
+		if strings.HasPrefix(line, "postconf") && !slices.Contains([]string{"postconf -M", "postconf -x", "postconf -Px", askVersion}, line) {
 			t.Errorf("it ran %s", line)
 		}
 	}
@@ -375,7 +378,7 @@ func TestFailedStartFreesThePortAndCanBeRepeated(t *testing.T) {
 	h := newHost(t)
 	h.outputs["systemctl start"] = "!failed"
 	_, err := h.setup(h.answers(), true, "")
-	wantWords(t, fmt.Sprint(err), "journalctl", "--apply")
+	wantWords(t, fmt.Sprint(err), "journalctl -u sluice -u sluice.socket", "--apply")
 	wantWords(t, h.ran[len(h.ran)-1], "systemctl disable --now sluice.socket")
 	before := h.snapshot()
 	delete(h.outputs, "systemctl start")

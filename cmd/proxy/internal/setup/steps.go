@@ -156,7 +156,7 @@ func (p *Plan) formatLater() (text string) {
 		back = append(back, p.postfix.listReturn(p.server.Address)...)
 	} else {
 		back = slices.Insert(back, 0, redirectFirst)
-		if p.sharesPort && p.postfix != nil {
+		if p.hasPostfixLeft() {
 			back = append(back, p.postfix.listReturn("")...)
 		}
 	}

@@ -73,7 +73,7 @@ func (p *postfix) listUndo(configuration string) (commands []string) {
 	switch {
 	case len(moved) > 0:
 		return append(commands, p.listReturn(moved[0][nameColumn])...)
-	case len(p.listOthersDisabled()) < len(p.listDisabled()) && (configuration != "" || len(p.listAdded("")) > 0):
+	case p.hasClosedPort() && (configuration != "" || len(p.listAdded("")) > 0):
 		return append(commands, p.listReturn("")...)
 	case len(commands) > 0:
 		return append(commands, "postfix reload")
