@@ -1,7 +1,10 @@
 package main
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -117,8 +120,8 @@ func movePostfixHosts(t *testing.T) {
 	}
 	startInternet(t)
 	d.boot()
-	d.run(readManual(t).install + "cp /etc/postfix/ma*.cf /srv")
-	moveHosts(d, mailServer{
+	d.run("cp /etc/postfix/ma*.cf /srv")
+	bySetup := mailServer{
 		reset:   "cp /srv/ma*.cf /etc/postfix",
 		restart: "systemctl restart postfix@-; cp /etc/postfix/ma*.cf /root; (" + showPostfix + ") > before",
 		move: func(d *debian, kind hostKind) (string, error) {
@@ -135,7 +138,36 @@ func movePostfixHosts(t *testing.T) {
 			}
 			d.run("diff -I 12525 before <(" + showPostfix + ")") // the port with the PROXY protocol was only for Sluice
 		},
-	}, postfixHosts)
+	}
+	byHand := bySetup
+	byHand.move = configureByHand
+	probes := []probe{toAnn, {to: localProgram.to, swaks: localProgram.swaks, alone: atFar, behind: waits}}
+
+	installArchive(d)
+	moveHosts(d, byHand, []hostKind{{name: "without a package", probes: probes}})
+	d.run("rm /usr/bin/sluice /etc/systemd/system/sluice*\n" + readManual(t).install)
+	moveHosts(d, byHand, []hostKind{{name: "by hand", probes: probes, then: func(d *debian) {
+		d.wantFate(probe{to: localProgram.to, swaks: "--server 127.0.0.1:10025"}, atFar)
+	}}})
+	moveHosts(d, bySetup, postfixHosts)
+}
+
+// installArchive types the commands of "Without a package".
+func installArchive(d *debian) {
+	d.t.Helper()
+	archives := must(filepath.Glob(filepath.Dir(os.Getenv(packageVariable)) + "/*-" + runtime.GOARCH + ".tar.gz"))
+	if len(archives) != 1 {
+		d.t.Fatalf("want one tar archive beside the package, got %q", archives)
+	}
+	d.write("/root/dist/"+filepath.Base(archives[0]), string(must(os.ReadFile(archives[0]))))
+	d.run(strings.ReplaceAll(readBlocks(d.t, "install.md", "### Without a package")[0], "amd64", runtime.GOARCH))
+}
+
+// configureByHand types the commands of "Configure by hand", with an editor that does what the text says.
+func configureByHand(d *debian, _ hostKind) (string, error) {
+	const editor = `editor() { sed -i 's/mail.example.test:25.*/127.0.0.1:10025"}]\n    identity: xclient/' "$1"; }`
+	blocks := readBlocks(d.t, "install.md", "## Configure by hand")
+	return d.try(editor+"\n"+blocks[0]+blocks[1], "")
 }
 
 func (d *debian) wantFate(p probe, want fate) {
