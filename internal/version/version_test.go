@@ -46,7 +46,8 @@ func TestManualHasTheNumber(t *testing.T) {
 	for pattern := range strings.FieldsSeq("README.md CONTRIBUTING.md Dockerfile docs/*.md docs/*/*.md deploy/*/*.yaml") {
 		files, _ := filepath.Glob("../../" + pattern) // the patterns are valid
 		for _, file := range files {
-			for _, m := range named.FindAllStringSubmatch(read(t, file), -1) {
+			text := strings.ReplaceAll(read(t, file), "helm.sh/chart=sluice-", "") // this label selects an earlier chart's objects
+			for _, m := range named.FindAllStringSubmatch(text, -1) {
 				if found++; m[1] != Number {
 					t.Errorf("%s has %q, but this tree builds %s", file, m[0], Number)
 				}
