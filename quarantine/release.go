@@ -37,7 +37,6 @@ const (
 	sayGone      = "It will not be delivered."
 	sayRemoved   = "It had been delivered, and is no longer kept here."
 	sayStillHeld = "It is still held. "
-	sayLateVirus = " That was found after it arrived. To release it all the same, set despite_virus, or give the command --despite-virus."
 	sayUnlisted  = " Its sender has no address that is his alone and stays the same, so it cannot be put on a list."
 	sayForged    = " Somebody else may have sent it under this name, so its sender cannot be put on a list."
 	sayNoSpam    = " It was not held as spam, so its sender was not put on a list."
@@ -80,7 +79,7 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 		what = settings.Ask
 	}
 	if what == settings.Release && h.HasLateVirus && h.State != Released && !o.DespiteVirus {
-		return Answer{State: h.State, Reply: sayStillHeld + h.Reason + sayLateVirus, Failed: true}, nil
+		return Answer{State: h.State, Reply: sayStillHeld + h.Reason, Failed: true}, nil
 	}
 	switch {
 	case what == settings.Release && h.entry != nil:

@@ -33,11 +33,16 @@ func (c *Pages) Treat(q *web.Call, rcpt, id, act string, o quarantine.Options) (
 		told := &web.Failure{Status: http.StatusConflict, Text: held.Reason + " Open the message if you still want it."}
 		return held, quarantine.Answer{}, errors.Join(ErrUnwarned, told)
 	}
+	isForgiven := held.HasLateVirus && o.DespiteVirus
 	answer, err := mail.decide(q, held, act, o)
 	if answer.Failed { // a virus scanner may hold it now
 		if now, err := mail.Get(q.Context(), rcpt, held.ID); err == nil {
 			held = now
 		}
+	}
+	isStoppedByVirus := answer.Failed && held.HasLateVirus && !isForgiven
+	if isStoppedByVirus && q.JSON && !c.Asks(q.Who, held) { // a page has a button for it
+		answer.Reply += " That was found after it arrived. If you still want it, release it again with despite_virus, or with the command's --despite-virus."
 	}
 	return held, answer, err
 }

@@ -87,7 +87,7 @@ var forStaff = []string{
 	"One on each line", "The request has not arrived whole", "This value has the wrong type", "This is not the JSON", "See /api", "Name either", "Name at most",
 	"This must be spam", "Only spam, ham", "This must be release", "This must be tenant", "It goes only with", "Write a number, or a", "Nothing was dropped", "It may have the message", "Nothing was erased", "Try again when it", "If it is damaged",
 	"An alias has", "For several, let", "Write one alias", "This is not UTF-8", "Send JSON in", "This cannot be combined with q",
-	"The aliases were changed", "Press Preview",
+	"The aliases were changed", "Press Preview", "That was found after it arrived", "If you still want it, release",
 }
 
 func readAll(t *testing.T, patterns ...string) map[string]string {
