@@ -52,13 +52,10 @@ func (s *session) bdat(arg []byte) {
 	}
 	switch {
 	case last:
-		m.ended = true
 		tx.finish()
-	case m.state == draining && !m.discard:
-		// The reply to this chunk is the refusal; further ones are out of sequence.
-		m.ended = true
-		s.reply(tx.ended.reply)
-	default:
+	case tx.ended.reply.Class() == 5: // further chunks are out of sequence
+		tx.end()
+	default: // as with DATA, a deferral waits for the end, as the next attempt depends on the whole message
 		s.reply(wire.ReplyOK)
 	}
 }
@@ -78,19 +75,18 @@ func (s *session) skipChunk(size int64, r wire.Reply) {
 	s.refuse(r)
 }
 
-// receiveChunk reads one chunk for takeChunk, or drops it if the message has been refused.
+// receiveChunk reads one chunk for takeChunk.
 func (tx *transaction) receiveChunk(size int64, last bool) error {
 	m := tx.message
 	err := m.pace.readChunk(size, func(p []byte, left int64) error {
-		if m.state != draining {
-			tx.takeChunk(p, last && left == 0)
-			return nil
+		wasRefused := m.state == draining
+		tx.takeChunk(p, last && left == 0)
+		if wasRefused {
+			return tx.drain(len(p))
 		}
-		m.size += int64(len(p))
-		tx.checkSize()
-		return tx.drain(len(p))
+		return nil
 	})
-	if err == nil && last && m.liner.Waits() && m.state != draining {
+	if err == nil && last && m.liner.Waits() {
 		tx.takeChunk(nil, true) // "BDAT 0 LAST" after a CR
 	}
 	return err
@@ -127,10 +123,11 @@ func (tx *transaction) takeChunk(p []byte, final bool) {
 	m.pieces = append(m.pieces[:0], p)
 	// BDAT counts octets, so a bare CR or LF cannot end the message, and a server that supports
 	// BDAT gets the content unchanged.
-	if m.liner.Faults.Bare() && !m.rewriting && !tx.dest.Chunks() {
-		if tx.bareNewline(); m.state == draining {
-			return
-		}
+	if m.state != draining {
+		m.keepsBare = tx.dest.Chunks()
+	}
+	if m.liner.Faults.Bare() && !m.rewriting && !m.keepsBare {
+		tx.bareNewline()
 	}
 	if m.rewriting {
 		tx.rewrite(m.pieces)

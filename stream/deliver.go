@@ -39,14 +39,12 @@ func (tx *transaction) finish() {
 	tx.end()
 }
 
-// end sends tx.ended.reply, the reply to the end of data, and closes the transaction.
-// There is no reply if the sender has gone.
+// end writes the notes for the message's next attempt, sends tx.ended.reply, the reply to the end of
+// data, and closes the transaction. There is no reply if the sender has gone.
 func (tx *transaction) end() {
 	s, r := tx.session, tx.ended.reply
 	s.source.report(tx)
-	if tx.noted {
-		tx.settleNotes(r.Class())
-	}
+	tx.settleNotes()
 	if r.Code == 0 {
 		s.closing = true
 		tx.close()
@@ -98,7 +96,7 @@ func (tx *transaction) conclude(arrived time.Time) {
 	}
 	switch m.state {
 	case withheld: // its first octets were dropped
-		tx.keepHeld(m.withheld, "end")
+		tx.refuseBy(m.withheld, "end")
 		return
 	case holding:
 		if !tx.transport().prepareCopies(tx) {

@@ -184,15 +184,10 @@ func (tx *transaction) noteGroups() bool {
 	return all
 }
 
-// forgetGroups takes back what noteGroups and noteTurns have remembered.
+// forgetGroups takes back what noteGroups has remembered.
 func (tx *transaction) forgetGroups() {
 	for _, belongs := range tx.eachGroup {
 		tx.session.server.detours.forget(tx.detourSubject(belongs))
-	}
-	batch := tx.session.server.beginNotes()
-	defer batch.end()
-	for i := range tx.to {
-		tx.setWait(batch, tx.tenant, tx.to[i].To, wait{})
 	}
 }
 
@@ -208,10 +203,10 @@ func (m *message) firstOfGroup(i int, join func(a, b policy.Disposition) bool) i
 }
 
 // groupTurn returns the turn of the i-th recipient if the message is split into groups. Those come first who get it as
-// wanted mail: they must not wait for a colleague's spam.
+// wanted mail: they must not wait for a colleague's spam. Nor for a release, which may turn out to be for another body.
 func (m *message) groupTurn(i int, join func(a, b policy.Disposition) bool) turn {
 	first := m.firstOfGroup(i, join)
-	if m.judgements[first].d.Action == policy.Deliver {
+	if d := m.judgements[first].d; d.Action == policy.Deliver && !d.Released {
 		return turn(first)
 	}
 	return turn(len(m.judgements) + first)

@@ -20,7 +20,7 @@ func (tx *transaction) overflow() {
 	if !tx.judgeHeader() {
 		return
 	}
-	m.detour.large, tx.noted = true, true
+	m.detour.large = true
 	tx.run.Preview(tx.session.server.ctx)
 	tx.decide(policy.AtWindow, append(tx.run.Findings(), sender.ProvisionalFindings(tx.run)...))
 	if m.allHeld() {

@@ -65,10 +65,9 @@ func (tx *transaction) readLabel() {
 	m.label.shown = dedup.SumShown(block)
 }
 
-// holdKey returns the whole key of a message that may be held, or "" if it has no label.
-// Call it only after the last octet of content.
+// holdKey returns the whole key of a message that may be held, or "" if it has no label or has not come whole.
 func (m *message) holdKey() string {
-	if m.label.hold == "" {
+	if m.label.hold == "" || !m.complete {
 		return ""
 	}
 	body, header := m.bodySum(), m.label.shown
@@ -109,8 +108,7 @@ func (tx *transaction) lookUpReleases(stage policy.Stage) (changed bool) {
 			// A release of a later version also begins with holdV1, but may be for another header.
 			key, released = holdV1, p.Released(to, holdV1) && !p.Released(to, holdV1+holdVersion[:1])
 		}
-		r.heldAgain = released && tx.hasNewVirus(stage, r, key)
-		if released = released && !r.heldAgain; released != r.released {
+		if released = released && !tx.hasNewVirus(stage, r, key); released != r.released {
 			r.released, changed = released, true
 		}
 	}
@@ -145,18 +143,15 @@ func (tx *transaction) withhold() {
 	m.window.flushed()
 }
 
-// keepHeld tells the sender of a held message to try again. Recipients who release it get
-// it without waiting for the others.
-func (tx *transaction) keepHeld(d policy.Disposition, stage string) {
-	s := tx.session
-	batch := s.server.beginNotes()
-	for i := range tx.to {
-		to := &tx.to[i]
-		if to.wait.hold = tx.message.label.hold; len(tx.to) > 1 {
-			// Only for messages of this size, as the recipients of others need not come separately.
-			s.server.turns.rememberIn(batch, tx.turnSubject(tx.tenant, to.To, tx.mail.Size), s.net, wait{turn: isDeferred, hold: to.wait.hold}, retryLife)
-		}
+// findAwaitedKey returns the key whose release ends the i-th recipient's next wait, or "". A release that has not let
+// the message through ends no further wait: that recipient would take every attempt from the others.
+func (tx *transaction) findAwaitedKey(i int) string {
+	key := tx.message.holdKey()
+	if key == "" || tx.setup.Policy.Released(mailbox(tx.asked[tx.to[i].asked].To), key) {
+		return ""
 	}
-	batch.end()
-	tx.refuseBy(d, stage)
+	if tx.ended.verdict != Held && !tx.message.judgements[i].d.Held {
+		return ""
+	}
+	return key
 }

@@ -191,14 +191,10 @@ func (tx *transaction) refusedByPolicy(stage string) bool {
 			return true
 		}
 	}
-	switch {
-	case first == getsIt:
+	if first == getsIt {
 		return false
-	case m.allHeld():
-		tx.keepHeld(m.judgements[0].d, stage)
-	default:
-		tx.refuseBy(m.judgements[0].d, stage)
 	}
+	tx.refuseBy(m.judgements[0].d, stage)
 	return true
 }
 

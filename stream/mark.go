@@ -95,11 +95,11 @@ func (tx *transaction) deferForMarks(begun policy.Disposition) bool {
 		tx.refuseLate(d.Rule)
 		return true
 	}
-	if !tx.noteGroups() || !tx.noteTurns(func(i int) turn { return m.groupTurn(i, tx.sameCopy) }) {
+	if !tx.session.server.turns.hasRoom(tx.session.net, notesPerWait*len(tx.to)) || !tx.noteGroups() {
 		tx.forgetGroups()
 		return false
 	}
-	tx.refuseParted("end")
+	tx.split("end", func(i int) turn { return m.groupTurn(i, tx.sameCopy) })
 	return true
 }
 

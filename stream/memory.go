@@ -145,6 +145,16 @@ func (m *memory[V]) isFull(net string) bool {
 	return m.perNet[net] >= cmp.Or(m.mostOfNet, retryNotesOfNet)
 }
 
+// hasRoom reports whether a network may add n further notes.
+func (m *memory[V]) hasRoom(net string, n int) bool {
+	fits := func() bool {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		return m.perNet[net]+n <= cmp.Or(m.mostOfNet, retryNotesOfNet)
+	}
+	return fits() || m.sweep() && fits()
+}
+
 // sweep uncounts the expired notes that stand behind one with a longer life. For full networks, it also
 // uncounts some that another pod has deleted, because the retry went there. It reports false if it is not due.
 //

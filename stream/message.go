@@ -21,7 +21,7 @@ type message struct {
 	liner  wire.Liner  // BDAT
 	pieces [][]byte    // scratch of the framer
 	chunks int         // BDAT commands; 0: this is DATA
-	ended  bool        // BDAT: after LAST or a refused chunk, no more data is accepted
+	ended  bool        // BDAT: after a chunk out of sequence, no more data is accepted
 
 	checked    []filter.Recipient // the recipients as modules get them
 	decided    bool               // policy has been asked
@@ -39,6 +39,7 @@ type message struct {
 	// rewriting is set from the first bare CR or LF on, under NormaliseBareNewline: content is
 	// then normalised instead of held as it came.
 	rewriting bool
+	keepsBare bool // BDAT: the server takes bare CR and LF, or did until the message was refused
 	whole     bool // it is outgoing: rewritten from the start, and never flows (whole.go)
 	stuffer   wire.Stuffer
 	scratch   []byte // normalised content

@@ -149,11 +149,10 @@ func (tx *transaction) takeRewriting() (done bool) {
 // or has the rest of it normalised.
 func (tx *transaction) bareNewline() {
 	switch m := tx.message; {
-	case m.state == draining:
-	case tx.setup.BareNewline == RejectBareNewline:
+	case tx.setup.BareNewline != RejectBareNewline:
+		m.rewriting = true // also after a refusal, or a held message would have another key at each attempt
+	case m.state != draining:
 		tx.refuse(wire.ReplyBareNewline, Rejected, "data", "smtp.bare_newline")
-	default:
-		m.rewriting = true
 	}
 }
 
@@ -303,20 +302,23 @@ func (tx *transaction) senderFailed(err error) {
 		if tx.message.discard {
 			tx.ended = ending{reply: wire.ReplyMemory, verdict: Deferred, stage: "data"}
 		}
-		s.hangUp(tx.ended.reply)
+		s.hungUp = true
 	case errors.Is(err, errSenderSlow):
 		tx.ended = ending{reply: wire.ReplyTooSlow, verdict: Aborted, stage: "data", rule: "smtp.slow"}
-		s.hangUp(wire.ReplyTooSlow)
+		s.hungUp = true
 	case conn.IsTimeout(err) && s.server.interrupted(s.phase.Load()):
 		tx.ended = ending{reply: wire.ReplyShutdown.With(tx.setup.Hostname), verdict: Aborted, stage: "data"}
-		s.hangUp(tx.ended.reply) // the client may still be writing
+		s.hungUp = true // the client may still be writing
 	case conn.IsTimeout(err):
 		tx.ended = ending{reply: wire.ReplyIdle, verdict: Aborted, stage: "data", rule: "smtp.timeout"}
-		s.reply(wire.ReplyIdle)
-	case tx.ended.verdict == "": // else it was refused
-		tx.ended = ending{verdict: Aborted, stage: "data"}
+	default: // the client has gone, and its next attempt is like this one
+		if tx.ended.verdict == "" { // else it was refused
+			tx.ended = ending{verdict: Aborted, stage: "data"}
+		}
+		tx.close()
+		return
 	}
-	tx.close()
+	tx.end()
 }
 
 // terminator ends the data (RFC 5321 section 4.1.1.4): a line with a dot only.

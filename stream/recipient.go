@@ -20,7 +20,6 @@ type recipient struct {
 	scope     *policy.Scope    // the effective policy
 	personal  policy.Personal  // what the mailbox's owner has decided about the sender
 	released  bool             // the owner has released this message
-	heldAgain bool             // a virus scanner has found something since the release, which is void
 	welcomes  bool             // the owner has called such mail not spam; set only for a language model (consult.go)
 	report    bool             // of outgoing mail: it is one of our addresses for reports, so no rule applies
 	found     []policy.Finding // by modules about this recipient alone
@@ -31,6 +30,7 @@ type recipient struct {
 	refusal   wire.Reply       // of the server, if that was put off (served.go)
 	asked     int              // index of its RCPT in transaction.asked
 	wait      wait             // only recipients of the same turn share a transaction (split.go)
+	waitFrom  waitSource
 }
 
 // An ask is one RCPT command of a pipelined group, and the reply to it.
@@ -114,7 +114,7 @@ func (s *session) recipients(arg []byte) {
 		s.hangUp(s.closeFor(cutRecipients))
 		return
 	case full:
-		s.tx.crowded, s.tx.noted = true, true
+		s.tx.crowded = true
 		s.reply(s.tx.later(wire.ReplySeparately))
 		return
 	}
@@ -426,13 +426,12 @@ func (tx *transaction) answer(asks []ask, i int) {
 	if a.reply.Class() == 2 {
 		if !slices.ContainsFunc(tx.to, func(r recipient) bool { return r.To.Same(a.To) }) {
 			tx.to = append(tx.to, a.recipient)
-			tx.noted = tx.noted || a.wait != (wait{})
 		}
 		s.reply(a.reply)
 		return
 	}
 	if a.reply.Enhanced == wire.ReplySeparately.Enhanced && a.wait.left == 0 {
-		tx.crowded, tx.noted = true, true
+		tx.crowded = true
 	}
 	if a.d.Refuses() {
 		tx.against = appendNew(tx.against, a.found, a.added)

@@ -136,6 +136,7 @@ type ending struct {
 	tagged    bool       // a server has it with the marks of tagged mail
 	duplicate bool
 	uncertain bool
+	turns     []turn // by recipient, if the message is split
 	scan      time.Duration
 	to        *recipient // the one whose outcome the log gives for the transaction
 }
@@ -228,10 +229,11 @@ func (tx *transaction) recordJudgement(r *Record) {
 			r.Findings = appendNew(r.Findings, tx.to[i].found, j.added)
 		}
 		one.Released, one.Score, one.Weight, one.Earlier = j.d.Released, j.d.Score, j.weight, o.earlier
+		refuses := j.d.Refuses() && (m.complete || !j.d.Held) // only a whole message is quarantined
 		switch {
 		case o.verdict != "":
 			one.Verdict, one.Rule = o.verdict, cmp.Or(o.rule, j.d.Rule)
-		case j.d.Refuses(): // perhaps for this recipient alone: then all were told to come back
+		case refuses: // perhaps for this recipient alone: then all were told to come back
 			_, one.Verdict = tx.refusalOf(j.d)
 			one.Rule = j.d.Rule
 		default:

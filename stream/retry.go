@@ -278,11 +278,13 @@ func (tx *transaction) partlyCopied() bool {
 	return true
 }
 
-// settleNotes updates the notes about the message's detour and its recipients' turns. class is that
-// of the reply to the end of data.
-func (tx *transaction) settleNotes(class int) {
-	if tx.message.detour.large && (class == 2 || class == 5) { // there is no next attempt
+// settleNotes updates the notes about the message's detour and its recipients' turns.
+func (tx *transaction) settleNotes() {
+	if class := tx.ended.reply.Class(); tx.message.detour.large && (class == 2 || class == 5) { // there is no next attempt
 		tx.session.server.detours.forget(tx.detourSubject(nil))
 	}
-	tx.endTurns(class)
+	tx.endTurns()
+	if len(tx.ended.turns) > 0 {
+		tx.session.server.shareNotes()
+	}
 }

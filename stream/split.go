@@ -22,7 +22,11 @@ import (
 // is all that is known of the message at RCPT. The size keeps two messages to the same people from
 // using up each other's turns. As some senders declare another size each time, the latest note for
 // any size counts if there is none for this one. The sender's network is left out, as large senders
-// retry from others. A wrong note costs an attempt, never a message.
+// retry from others. The note of a message with another size costs one attempt, and no note ever
+// costs a message.
+//
+// Only the end of a transaction gives out turns (endTurns), as only then is the whole message known.
+// RCPT counts them down.
 
 // A turn says when a kind of recipient comes: those with the lowest number come first.
 type turn int
@@ -48,10 +52,19 @@ type wait struct {
 	turn turn
 	left int // attempts at which the recipient is told to come later
 	most int // the largest number of them that could have been chosen
-	// hold is the beginning of the key of a message that is held for the recipient, else empty.
-	// Once the message is released, the recipient no longer waits.
+	// hold is the key of the held message whose release ends the wait, else empty. Pods up to 0.9.0
+	// write only its beginning.
 	hold string
 }
+
+// A waitSource says which note a recipient's wait was read from.
+type waitSource uint8
+
+const (
+	noNote       waitSource = iota
+	ownNote                 // the one for the declared size
+	borrowedNote            // the latest for any size, which may be about another message
+)
 
 // maxWaits is the largest number of attempts at which a recipient lets others go first: 8. Several
 // recipients who are deferred for days take turns in delaying the rest, and more than 8 of them
@@ -71,37 +84,19 @@ func (w wait) again(t turn, least int) wait {
 	return wait{t, least + rand.IntN(most-least+1), most, w.hold}
 }
 
+// countDown returns the wait that is left after an attempt.
+func (w wait) countDown() wait {
+	w.left = max(0, w.left-1)
+	return w
+}
+
 // split defers the message, so that its recipients come separately at the next attempts, in the
 // order of their turns. turnFor returns the turn of the i-th recipient.
 func (tx *transaction) split(stage string, turnFor func(i int) turn) {
-	tx.noteTurns(turnFor)
-	tx.refuseParted(stage)
-}
-
-// noteTurns remembers the recipients' turns. It reports whether there was room for all.
-func (tx *transaction) noteTurns(turnFor func(i int) turn) bool {
-	var present []turn
+	tx.ended.turns = make([]turn, len(tx.to))
 	for i := range tx.to {
-		present = append(present, turnFor(i))
+		tx.ended.turns[i] = turnFor(i)
 	}
-	order := slices.Compact(slices.Sorted(slices.Values(present)))
-	batch, all := tx.session.server.beginNotes(), true
-	defer batch.end()
-	for i, t := range present {
-		to, m := &tx.to[i], tx.message
-		to.wait.hold = ""
-		if m.decided && m.judgements[i].d.Held && !to.heldAgain { // a void release must not end the wait
-			to.wait.hold = m.label.hold
-		}
-		all = tx.setWait(batch, tx.tenant, to.To, to.wait.again(t, slices.Index(order, t))) && all
-	}
-	return all
-}
-
-// refuseParted defers a message whose recipients' turns are noted.
-func (tx *transaction) refuseParted(stage string) {
-	tx.session.server.shareNotes()
-	tx.crowded = false
 	tx.refuse(wire.ReplyParted, Deferred, stage, "smtp.split")
 }
 
@@ -118,20 +113,29 @@ func (tx *transaction) takeTurns(asks []ask) {
 		if !a.open() {
 			continue
 		}
-		w, known := tx.session.server.turns.lookupIn(notes, tx.turnSubject(a.tenant, a.To, tx.mail.Size))
-		if !known {
-			w, _ = tx.session.server.turns.lookupIn(notes, tx.turnSubject(a.tenant, a.To, anySize))
+		a.wait, a.waitFrom = tx.findWait(notes, a)
+		if a.wait.hold != "" && tx.setup.Policy.Released(mailbox(a.given), a.wait.hold) {
+			a.wait = wait{}
 		}
-		if w.hold != "" && tx.setup.Policy.Released(mailbox(a.given), w.hold) {
-			w = wait{}
-			tx.setWait(batch, a.tenant, a.To, w)
-		}
-		if a.wait = w; w.left > 0 {
+		if a.wait.left > 0 {
 			a.reply = wire.ReplySeparately
-			w.left--
-			tx.setWait(batch, a.tenant, a.To, w)
+		}
+		if a.wait.left > 0 || a.waitFrom == borrowedNote {
+			tx.changeWait(batch, a.tenant, &a.recipient, wait.countDown)
 		}
 	}
+}
+
+// findWait returns what is noted about a recipient of this sender.
+func (tx *transaction) findWait(notes prefetched, a *ask) (wait, waitSource) {
+	turns := &tx.session.server.turns
+	if w, known := turns.lookupIn(notes, tx.turnSubject(a.tenant, a.To, tx.mail.Size)); known {
+		return w, ownNote
+	}
+	if w, known := turns.lookupIn(notes, tx.turnSubject(a.tenant, a.To, anySize)); known {
+		return w, borrowedNote
+	}
+	return wait{}, noNote
 }
 
 // later returns what the sender gets in place of r, a 452 to a recipient: r itself or a 451.
@@ -170,15 +174,21 @@ func (tx *transaction) noRecipients() wire.Reply {
 	return wire.ReplySequence
 }
 
-// endTurns ends the turn of the transaction's recipients. class is that of the reply to the end
-// of data. After a 2xx or 5xx they no longer wait. Deferred recipients let those who had to come
-// separately go first the next time, and for more attempts each time: they may be deferred for
-// days.
-func (tx *transaction) endTurns(class int) {
-	batch := tx.session.server.beginNotes()
+// endTurns notes when the transaction's recipients come next. After a 2xx or 5xx they no longer wait.
+// Deferred recipients let those who had to come separately go first the next time, and for more
+// attempts each time: they may be deferred for days.
+func (tx *transaction) endTurns() {
+	s, class := tx.session, tx.ended.reply.Class()
+	batch := s.server.beginNotes()
 	defer batch.end()
+	order := slices.Clone(tx.ended.turns)
+	slices.Sort(order)
+	order = slices.Compact(order)
 	for i := range tx.to {
 		switch to := &tx.to[i]; {
+		case len(order) > 0:
+			t := tx.ended.turns[i]
+			tx.giveTurn(batch, i, t, slices.Index(order, t))
 		case class == 4 && tx.crowded:
 			t := to.wait.turn
 			if t >= isRefused && rand.IntN(2) == 0 {
@@ -186,25 +196,44 @@ func (tx *transaction) endTurns(class int) {
 				// Chance decides, so that neither always comes first.
 				t = isDeferred
 			}
-			tx.setWait(batch, tx.tenant, to.To, to.wait.again(t, 1))
-		case to.wait != (wait{}) && (class == 2 || class == 5):
-			tx.setWait(batch, tx.tenant, to.To, wait{})
+			tx.giveTurn(batch, i, t, 1)
+		case tx.ended.verdict == Held && len(tx.to) > 1:
+			// Whoever releases it comes before the others. The recipients of other messages need not come separately.
+			w := wait{turn: isDeferred, hold: tx.findAwaitedKey(i)}
+			s.server.turns.rememberIn(batch, tx.turnSubject(tx.tenant, to.To, tx.mail.Size), s.net, w, retryLife)
+		case to.waitFrom != noNote && (class == 2 || class == 5):
+			s.server.turns.forgetIn(batch, tx.turnSubject(tx.tenant, to.To, tx.mail.Size))
+			s.server.turns.forgetIn(batch, tx.turnSubject(tx.tenant, to.To, anySize))
 		}
 	}
 }
 
-// setWait stores w for a recipient of this message, or deletes the stored wait if w is zero.
-// It reports false if there is no room.
-func (tx *transaction) setWait(batch *noteBatch, tenant string, to wire.Path, w wait) bool {
-	turns, net, stored := &tx.session.server.turns, tx.session.net, true
-	for _, size := range [...]int64{tx.mail.Size, anySize} {
-		if subject := tx.turnSubject(tenant, to, size); w != (wait{}) {
-			stored = turns.rememberIn(batch, subject, net, w, retryLife) && stored
-		} else {
-			turns.forgetIn(batch, subject)
-		}
+// giveTurn notes that the i-th recipient has the turn t, after at least so many attempts.
+func (tx *transaction) giveTurn(batch *noteBatch, i int, t turn, least int) {
+	if t == getsIt && least == 0 && tx.to[i].waitFrom == noNote {
+		return // no note says the same, and a circular has thousands of such recipients
 	}
-	return stored
+	key := tx.findAwaitedKey(i)
+	tx.changeWait(batch, tx.tenant, &tx.to[i], func(w wait) wait {
+		w.hold = key
+		return w.again(t, least)
+	})
+}
+
+// notesPerWait is the number of notes that changeWait writes.
+const notesPerWait = 2
+
+// changeWait stores a recipient's changed wait, for this size and for any. The note for this size
+// takes nothing over from a borrowed one, so a message that keeps its size borrows only once.
+func (tx *transaction) changeWait(batch *noteBatch, tenant string, r *recipient, change func(wait) wait) {
+	latest := change(r.wait)
+	own := latest
+	if r.waitFrom == borrowedNote {
+		own = change(wait{})
+	}
+	turns, net := &tx.session.server.turns, tx.session.net
+	turns.rememberIn(batch, tx.turnSubject(tenant, r.To, tx.mail.Size), net, own, retryLife)
+	turns.rememberIn(batch, tx.turnSubject(tenant, r.To, anySize), net, latest, retryLife)
 }
 
 // anySize stands for any declared size, or for none.

@@ -34,7 +34,6 @@ type transaction struct {
 	refusedFor map[policy.Finding][]int
 	crowded    bool // some recipients have to come in another transaction
 	pending    bool // somebody was told 452: see later in split.go
-	noted      bool // something may be remembered for the next attempt: see settleNotes
 
 	// The first accepted recipient determines these for all.
 	route    *policy.Route
