@@ -54,9 +54,12 @@ func (tx *transaction) end() {
 		s.errors, s.idle, s.unknown, s.slowed = 0, 0, 0, 0
 	}
 	s.replyTo(tx.id, r)
-	if tx.message.claim.open {
-		s.claims = append(s.claims, tx.message.claim)
-		tx.message.claim = claim{}
+	if c := &tx.message.claim; c.open {
+		if c.known {
+			c.missed = s.gone()
+		}
+		s.claims = append(s.claims, *c)
+		*c = claim{}
 	}
 	if s.in.Len() == 0 {
 		// The reply is sent before the log is written, as a crash before the reply causes a

@@ -136,12 +136,14 @@ func (tx *transaction) answeredBefore() bool {
 // A claim is a 250 to the end of data that the sender may not have received yet. It is settled
 // when the sender's TCP has acknowledged the last octet of the reply. A further command proves
 // nothing, as it may have been sent before the reply came. Nor does a close: Postfix pipelines
-// QUIT after the end of data and hangs up.
+// QUIT after the end of data and hangs up. A balancer acknowledges in the sender's place, so a
+// claim whose sender had gone before the reply is never settled.
 type claim struct {
 	open    bool // there is a 250
 	known   bool // the message has a Message-ID, so a lost 250 is remembered
 	stored  bool // the reply is the one remembered under subject
 	late    bool // a goroutine waits for a late reply, and ends the doubt
+	missed  bool // the sender had gone before the reply
 	doubted bool // repetitions are still told 451
 
 	identity identity
@@ -222,7 +224,7 @@ func (s *session) sent() {
 
 // settled reports whether the sender has the reply. It returns true if TCP cannot tell.
 func (c *claim) settled(conn *conn.Conn) bool {
-	if c.mark == 0 {
+	if c.mark == 0 || c.missed {
 		return false
 	}
 	yes, known := conn.Acknowledged(c.mark)

@@ -80,7 +80,8 @@ func countAcknowledged(fd uintptr) int64 {
 	var info unix.TCPInfo
 	size := uint32(unix.SizeofTCPInfo)
 	_, _, errno := unix.RawSyscall6(unix.SYS_GETSOCKOPT, fd, unix.IPPROTO_TCP, unix.TCP_INFO, uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
-	if errno != 0 {
+	// Emulators and sandboxes leave the count out, or at 0. Whoever has answered a greeting has acknowledged more.
+	if errno != 0 || info.Bytes_acked == 0 {
 		return -1
 	}
 	return int64(info.Bytes_acked)

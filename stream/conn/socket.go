@@ -357,7 +357,7 @@ func (s *socket) silent() bool {
 }
 
 // Acknowledged reports whether the peer's TCP has acknowledged the first n octets ever written
-// (Written). known is false if there is no TCP. TCP's count stays readable after FIN and reset
+// (Written). known is false if TCP cannot tell. TCP's count stays readable after FIN and reset
 // (TCP_INFO, Linux 4.1).
 func (s *socket) Acknowledged(n int64) (yes, known bool) {
 	s.acked = -1
