@@ -205,8 +205,11 @@ func (m *matcher) admit(o *Outcome) bool {
 		return false
 	}
 	if len(o.To) > 1 && slices.ContainsFunc(o.To, func(r Recipient) bool { return !isSeen(r) }) {
-		// If nobody was accepted, the server's reply is about the last recipient, and often names the address.
-		if !isSeen(o.To[len(o.To)-1]) && !slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Code < 400 }) {
+		// There is one reply for all whom the server was asked about, and it may name any of them.
+		mayBeNamed := func(r Recipient) bool {
+			return !isSeen(r) && (o.tenantOf(&r) == o.Tenant || isByServer(cmp.Or(r.Verdict, o.Verdict)))
+		}
+		if slices.ContainsFunc(o.To, mayBeNamed) {
 			o.Reply = ""
 		}
 		o.hideOthers(isSeen)
