@@ -62,7 +62,7 @@ func (d *Desk) findEntryOf(ctx context.Context, o *tracking.Outcome, mailbox str
 	if len(p.Held) > 0 {
 		return p.Held[0], true
 	}
-	wasStored := o.Hold == "" && cmp.Or(o.To[0].Verdict, o.Verdict) == "quarantined"
+	wasStored := o.Hold == "" && !o.Duplicate && cmp.Or(o.To[0].Verdict, o.Verdict) == "quarantined"
 	return Held{}, wasStored && err == nil && !p.Incomplete && p.Next == ""
 }
 

@@ -309,14 +309,20 @@ func (tx *transaction) outcomeOf(g *group, r wire.Reply) outcome {
 		return outcome{reply: r, verdict: verdictOf(r)}
 	}
 	tx.ended.tagged = tx.ended.tagged || g.d.Action == policy.Tag
-	verdict := Verdict(g.d.Action.Verdict())
-	if verdict == Delivered && tx.setup.Local.has(g.route) {
-		verdict = Taken
+	return outcome{reply: r, verdict: tx.verdictOfCopy(g.d.Action, r), action: g.d.Action}
+}
+
+// verdictOfCopy returns the verdict for a message that a destination has taken with the reply r.
+func (tx *transaction) verdictOfCopy(a policy.Action, r wire.Reply) Verdict {
+	switch verdict := Verdict(a.Verdict()); {
+	case verdict != Delivered:
+		return verdict
+	case tx.setup.Local.has(tx.route):
+		return Taken
+	case r == wire.ReplySpooled:
+		return Spooled
 	}
-	if verdict == Delivered && r == wire.ReplySpooled {
-		verdict = Spooled
-	}
-	return outcome{reply: r, verdict: verdict, action: g.d.Action}
+	return Delivered
 }
 
 // failed notes why the recipients of a group after the first n do not have the message,

@@ -3,6 +3,7 @@ package stream
 import (
 	"crypto/sha256"
 
+	"sluice/policy"
 	"sluice/stream/wire"
 )
 
@@ -53,7 +54,9 @@ func (tx *transaction) findExactReply(notes prefetched) bool {
 	}
 	tx.message.claim.stored = true
 	for i := range tx.to {
-		tx.hasCopy(i, r)
+		if !tx.message.outcomes[i].earlier {
+			tx.hasExactCopy(i, r)
+		}
 	}
 	return true
 }
@@ -67,7 +70,16 @@ func (tx *transaction) findExactCopy(notes prefetched, i int) bool {
 		return !known
 	}
 	exact.remember(subject, tx.session.net, r)
-	tx.hasCopy(i, r)
+	tx.hasExactCopy(i, r)
 	tx.message.claim.exact = append(tx.message.claim.exact, subject)
 	return true
+}
+
+// hasExactCopy is hasCopy for a note without an action. The same octets most likely had the one that they have now.
+func (tx *transaction) hasExactCopy(i int, r wire.Reply) {
+	action := policy.Deliver
+	if d := tx.message.judgements[i].d; !d.Refuses() {
+		action = d.Action
+	}
+	tx.hasCopy(i, action, r)
 }

@@ -29,6 +29,7 @@ type recipient struct {
 	early     policy.Forecast  // of the stages before the end of data
 	refusal   wire.Reply       // of the server, if that was put off (served.go)
 	asked     int              // index of its RCPT in transaction.asked
+	repeats   []int            // the same for later RCPTs that name this mailbox
 	wait      wait             // only recipients of the same turn share a transaction (split.go)
 	waitFrom  waitSource
 }
@@ -424,7 +425,9 @@ func (tx *transaction) answer(asks []ask, i int) {
 	a.asked = len(tx.asked)
 	tx.asked = append(tx.asked, RecordRecipient{To: a.given, Tenant: a.tenant, Code: a.reply.Code})
 	if a.reply.Class() == 2 {
-		if !slices.ContainsFunc(tx.to, func(r recipient) bool { return r.To.Same(a.To) }) {
+		if first := slices.IndexFunc(tx.to, func(r recipient) bool { return r.To.Same(a.To) }); first >= 0 {
+			tx.to[first].repeats = append(tx.to[first].repeats, a.asked)
+		} else {
 			tx.to = append(tx.to, a.recipient)
 		}
 		s.reply(a.reply)

@@ -100,6 +100,7 @@ type RecordRecipient struct {
 	Unknown  bool             // the server's reply means that there is no such mailbox
 	Released bool             // a person has released the message to this recipient
 	Earlier  bool             // the recipient got the message at an earlier attempt, and not again
+	Repeated bool             // an earlier RCPT of this tenant has named the same mailbox, which gets one copy
 
 	Reply string // to RCPT if that was refused, and else for outgoing mail to the data, code included; foreign text
 	TLS   string // how outgoing mail went to the server: see upstream.Result
@@ -181,6 +182,7 @@ func (tx *transaction) makeRecord() *Record {
 	}
 	tx.recordAbout(r)
 	s.source.describe(tx, r)
+	tx.recordRepeats()
 	r.Recipients = slices.Clone(tx.asked)
 	for i := range r.Recipients {
 		if one := &r.Recipients[i]; one.Verdict == r.Verdict && one.Rule == r.Rule {
@@ -243,6 +245,18 @@ func (tx *transaction) recordJudgement(r *Record) {
 	r.Findings = appendNew(r.Findings, tx.against)
 }
 
+// recordRepeats gives each further name of a mailbox the result of the first.
+func (tx *transaction) recordRepeats() {
+	for i := range tx.to {
+		for _, place := range tx.to[i].repeats {
+			one := tx.asked[tx.to[i].asked]
+			one.Repeated = one.Tenant == tx.asked[place].Tenant
+			one.To, one.Tenant = tx.asked[place].To, tx.asked[place].Tenant
+			tx.asked[place] = one
+		}
+	}
+}
+
 // recordAbout notes the findings that only some recipients may see, such as one from a colleague's list or report.
 func (tx *transaction) recordAbout(r *Record) {
 	m := tx.message
@@ -254,6 +268,7 @@ func (tx *transaction) recordAbout(r *Record) {
 		for i := 0; m.decided && i < len(tx.to); i++ {
 			if tx.concerns(f, i) {
 				about = append(about, tx.to[i].asked)
+				about = append(about, tx.to[i].repeats...)
 			}
 		}
 		about = append(about, tx.refusedFor[f]...)
@@ -303,7 +318,8 @@ func (tx *transaction) recordHold(r *Record) {
 			continue
 		}
 		one := &tx.asked[tx.to[i].asked]
-		if one.Verdict == Held || one.Verdict == Quarantined || one.Released && (one.Verdict == Delivered || one.Verdict == Spooled) {
+		isListed := one.Verdict == Held || one.Verdict == Quarantined && !one.Earlier
+		if isListed || one.Released && (one.Verdict == Delivered || one.Verdict == Spooled) {
 			r.Hold, r.HeaderFrom, r.Subject = m.holdKey(), m.label.from, m.label.subject
 		}
 	}

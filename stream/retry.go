@@ -91,6 +91,14 @@ func (c *copied) life() time.Duration {
 	return replyLife
 }
 
+// action returns the action by which the recipient got the message.
+func (c *copied) action() (a policy.Action) {
+	if a.UnmarshalText([]byte(c.Action)) != nil { // see nameOfMark
+		return policy.Deliver
+	}
+	return a
+}
+
 // describe returns the attempt of a client in net, with keyed digests of its network and domain.
 func (s *Server) describe(id identity, net string) dedup.Attempt {
 	digest := func(text string) string {
@@ -113,14 +121,14 @@ func (tx *transaction) copySubject(i int) Subject {
 	return tx.session.server.subjectFor(tx.message.claim.identity.tenant, tx.message.claim.identity.sum, tx.to[i].To)
 }
 
-// hasCopy notes that the i-th recipient got the message in an earlier attempt, with the reply r.
-func (tx *transaction) hasCopy(i int, r wire.Reply) {
+// hasCopy notes that the i-th recipient got the message in an earlier attempt, by the action a and with the reply r.
+func (tx *transaction) hasCopy(i int, a policy.Action, r wire.Reply) {
 	if !tx.ended.duplicate {
 		duplicates.Inc()
 	}
 	tx.ended.duplicate = true
 	m := tx.message
-	m.outcomes[i] = outcome{reply: r, verdict: Delivered, earlier: true}
+	m.outcomes[i] = outcome{reply: r, verdict: tx.verdictOfCopy(a, r), earlier: true}
 	if d := &m.judgements[i].d; d.Refuses() { // too late: a bounce would not be true
 		*d = policy.Disposition{Action: policy.Deliver, Score: d.Score}
 	}
@@ -136,7 +144,7 @@ func (tx *transaction) rememberCopies() {
 	for i, o := range tx.message.outcomes {
 		if o.reply.Class() == 2 && o.verdict != Discarded && !o.earlier {
 			r := o.reply
-			if o.verdict != Delivered {
+			if o.action.Reroutes() {
 				r = wire.ReplyAccepted // the words of a quarantine's server are not for senders
 			}
 			attempt.Action = nameOfMark(o.action)
@@ -201,7 +209,7 @@ func (tx *transaction) findCopies(notes prefetched) bool {
 				s.server.copies.rememberFor(subject, s.net, c, c.life())
 			}
 			s.server.rememberServed(tx.senderKey(), tx.to[i].To, c.life())
-			tx.hasCopy(i, c.reply)
+			tx.hasCopy(i, c.action(), c.reply)
 			tx.message.claim.copies = append(tx.message.claim.copies, subject)
 		}
 	}

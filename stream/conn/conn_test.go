@@ -248,6 +248,9 @@ func TestConnAcknowledged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, peer := tcpPair(t, false)
+			if _, known := c.Acknowledged(1); known {
+				t.Error("a count of 0, which is all that emulators give, is taken for an answer")
+			}
 			if _, err := c.Write([]byte("250 ok\r\n")); err != nil {
 				t.Fatal(err)
 			}

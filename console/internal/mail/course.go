@@ -80,7 +80,7 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 		a := attempt{tableRow: &tableRow{Message: MessageOf(&mail[i])}}
 		for n, s := range mail[i].Steps {
 			a.isOpen = a.isOpen || s.State.IsOpen() && s.State != retries.Apart && !p.Followed[n]
-			if s.State != retries.Futile {
+			if s.State != retries.Futile && !p.Followed[n] {
 				last[s.Envelope] = lastAttempt{&mail[i], a.To[n].part}
 			}
 		}

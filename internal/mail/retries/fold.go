@@ -58,7 +58,7 @@ type Place struct {
 	Message int // the same for all attempts of a message
 	// Row is the attempt in whose row it is: itself if it has one, or -1 for a release that has failed.
 	Row int
-	// Followed says for each step whether a later attempt has the last word for that recipient.
+	// Followed says for each step whether another attempt has the last word for that recipient.
 	Followed []bool
 	// Sequels are the attempts that have followed its steps that are Apart.
 	Sequels []int
@@ -107,6 +107,8 @@ func Fold(all [][]Step, listed int) []Place {
 	slices.SortFunc(order, func(i, k int) int {
 		return cmp.Or(cmp.Compare(all[i][0].At, all[k][0].At), cmp.Compare(all[i][0].ID, all[k][0].ID))
 	})
+	repeats := findRepeats(all, order)
+	order = slices.DeleteFunc(order, func(i int) bool { _, is := repeats[i]; return is })
 	for _, i := range order {
 		if k, is := arrivals[cmp.Or(all[i][0].Arrival, all[i][0].ID)]; is {
 			f.join(i, k)
@@ -119,7 +121,30 @@ func Fold(all [][]Step, listed int) []Place {
 		}
 	}
 	f.chooseRows(order, listed)
+	for i, k := range repeats {
+		f.places[i] = Place{Message: f.places[k].Message, Row: f.places[k].Row, Followed: slices.Repeat([]bool{true}, len(all[i]))}
+	}
 	return f.places
+}
+
+// findRepeats returns the attempts that only repeat one at which the vault took a message, each with that one. They
+// cannot take its place, as the vault knows the message by it.
+func findRepeats(all [][]Step, order []int) map[int]int {
+	repeats, stored := map[int]int{}, map[clue]int{}
+	for _, i := range order {
+		n := slices.IndexFunc(all[i], func(s Step) bool { return s.State == Stored && s.Arrival == 0 && s.Content != 0 })
+		if n < 0 {
+			continue
+		}
+		c := clue{envelope: all[i][n].Envelope, content: all[i][n].Content}
+		isAlike := func(a, b Step) bool { return a.Envelope == b.Envelope && a.State == b.State }
+		if k, is := stored[c]; is && all[i][n].Again && slices.EqualFunc(all[i], all[k], isAlike) {
+			repeats[i] = k
+		} else {
+			stored[c] = i
+		}
+	}
+	return repeats
 }
 
 // follow notes which earlier steps the one at p follows.
@@ -145,6 +170,9 @@ func (f *folder) follow(p place) {
 			default:
 				*followed, f.next[earlier.attempt] = true, p.attempt
 				f.join(earlier.attempt, p.attempt)
+				if b.Again && b.State == Stored && b.Arrival == 0 { // the vault took it at the earlier attempt
+					f.waiting[clue{envelope: b.Envelope, arrival: a.ID}] = []place{p}
+				}
 			}
 			return *followed
 		})

@@ -25,6 +25,7 @@ func TestFold(t *testing.T) {
 	passed, spooled := Step{Content: 7}, Step{State: Stored, Shown: deferred, Content: 7}
 	kept := Step{State: Stored, Shown: held, Alone: true, Content: 7}
 	from := func(s Step, net uint64, spf SPF) Step { s.Net, s.SPF = net, spf; return s }
+	again := func(s Step) Step { s.Again = true; return s }
 	for _, c := range []struct {
 		name string
 		all  [][]Step // in the order of time; ids are 1, 2 and so on
@@ -49,6 +50,11 @@ func TestFold(t *testing.T) {
 		{"held, and stamped anew", [][]Step{to(Step{State: Retried, Content: 8, Hold: 5}, ann), to(Step{Content: 9, Hold: 5}, ann)}, []int{1, 1}},
 		{"released at last", [][]Step{to(kept, ann), to(Step{Arrival: 1, State: Futile}, ann), to(Step{Arrival: 1}, ann)}, []int{2, -1, 2}},
 		{"not released", [][]Step{to(kept, ann), to(Step{Arrival: 1, State: Futile}, ann), to(passed, ann)}, []int{0, -1, 2}},
+		{"stored, and the 250 is missed", [][]Step{to(kept, ann), to(again(kept), ann)}, []int{0, 0}},
+		{"stored twice", [][]Step{to(kept, ann), to(kept, ann)}, []int{0, 1}},
+		{"stored for another at the retry", [][]Step{to(kept, ann), to(again(kept), ann, bea)}, []int{0, 1}},
+		{"stored beside a failure, and released", [][]Step{to(whole, ann), to(again(kept), ann), to(Step{Arrival: 1}, ann)}, []int{2, 2, 2}},
+		{"drained before the retry", [][]Step{to(spooled, ann), to(Step{Arrival: 1}, ann), to(again(spooled), ann)}, []int{1, 1, 1}},
 		{"drained", [][]Step{to(spooled, ann, bea), to(Step{Arrival: 1, State: Stored, Shown: deferred}, ann), to(Step{Arrival: 1}, bea), to(Step{Arrival: 1}, ann)}, []int{3, 3, 3, 3}},
 	} {
 		for i, steps := range c.all {

@@ -69,7 +69,7 @@ func (r *Recorder) Record(rec *stream.Record) {
 type fate int
 
 const (
-	none fate = iota // it was counted at another attempt, was for Sluice itself, or the sender gave up
+	none fate = iota // it was counted at another attempt or under another name, was for Sluice itself, or the sender gave up
 	deferred
 	refused
 	withheld // held at its sender
@@ -84,7 +84,7 @@ func fateOf(rec *stream.Record, to *stream.RecordRecipient) fate {
 		return refused
 	case to.Code >= 400:
 		return deferred
-	case to.Earlier, to.Released:
+	case to.Earlier, to.Released, to.Repeated:
 		return none
 	}
 	switch cmp.Or(to.Verdict, rec.Verdict) {
