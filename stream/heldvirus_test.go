@@ -59,3 +59,25 @@ func TestReleaseForgivesNoNewVirus(t *testing.T) {
 		}
 	}
 }
+
+// A void release ends one wait. If it ended each, another tenant's recipient would never get a transaction.
+func TestVoidReleaseKeepsNobodyWaiting(t *testing.T) {
+	people, scanner := &deciders{}, lateScanner{knows: new(atomic.Bool)}
+	s := startHolding(t, startServer(t, nil), people, withModules(t, filter.Entry{Module: literal.Module{}}, filter.Entry{Module: scanner}), func(c *config) {
+		c.Route.Domains = append(c.Route.Domains, "other.test")
+		c.more = func(all *policy.Settings) {
+			hold(all, people)
+			all.People, all.Tenants = beaKnows{people}, []policy.Tenant{{Name: "other", Domains: []string{"other.test"}}}
+		}
+	})
+	attempt := func() string { return s.offer(doubtful("1"), "ann@y.test", "bea@other.test") }
+	wantReply(t, attempt(), "451 4.7.1 [literal.gtube]")
+	people.release("ann", s.records(1)[0].Hold)
+	people.release("bea", s.records(1)[0].Hold)
+	scanner.knows.Store(true)
+	wantReply(t, attempt(), "451 4.7.1 [antivirus.infected]")
+	wantReply(t, attempt(), "250")
+	if got := s.up.Messages(); len(got) != 1 || strings.Join(got[0].To, " ") != "bea@other.test" {
+		t.Errorf("the server has %d messages, or one for Ann", len(got))
+	}
+}

@@ -1,23 +1,20 @@
 package stream_test
 
 import (
-	"bufio"
+	"cmp"
 	"fmt"
-	"io"
 	"maps"
-	"net"
+	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
-	"sluice/filter"
 	"sluice/filter/literal"
 	"sluice/internal/testkit/smtptest"
-	"sluice/policy"
+	"sluice/stream"
 )
 
 // The ledger compares what senders were told with what servers have committed. The senders' queues
@@ -29,27 +26,38 @@ import (
 // recipientKinds are the recipients by name, with the expected result for a letter with a test
 // signature, and for one without.
 var recipientKinds = map[string]struct{ bad, good string }{
-	"deliver":    {"up", "up"},
-	"friend":     {"up", "up"},
-	"tag":        {"up", "up"},
-	"mark":       {"up", "up"},
-	"shadow":     {"up", "up"},
-	"quarantine": {"aside", "up"},
-	"discard":    {"dropped", "up"},
-	"reject":     {"bounced", "up"},
-	"defer":      {"waits", "up"},
-	"unknown":    {"bounced", "bounced"}, // refused at RCPT
-	"full":       {"waits", "waits"},
-	"gone":       {"bounced", "bounced"}, // refused at the end of data if possible
-	"z":          {"aside", "aside"},     // has another route
-	"zfull":      {"waits", "waits"},
+	"deliver":       {"up", "up"},
+	"friend":        {"up", "up"},
+	"tag":           {"up", "up"},
+	"mark":          {"up", "up"},
+	"shadow":        {"up", "up"},
+	"quarantine":    {"aside", "up"},
+	"discard":       {"dropped", "up"},
+	"reject":        {"bounced", "up"},
+	"defer":         {"waits", "up"},
+	"unknown":       {"bounced", "bounced"}, // refused at RCPT
+	"full":          {"waits", "waits"},
+	"gone":          {"bounced", "bounced"}, // refused at the end of data if possible
+	"z":             {"aside", "aside"},     // has another route
+	"zfull":         {"waits", "waits"},
+	"hold":          {"held", "up"}, // at the sender, until it is released
+	"holdtoo":       {"held", "up"},
+	"other-deliver": {"up", "up"}, // of another tenant
+	"other-hold":    {"held", "up"},
+	"other-defer":   {"waits", "up"},
 }
+
+// aliasPrefix makes the second name of a mailbox from its first.
+const aliasPrefix = "alias-"
 
 func addressOf(who string) string {
 	if strings.Contains(who, "@") {
 		return who
 	}
-	if who[0] == 'z' {
+	if strings.Contains(who, "other-") {
+		return who + "@other.test"
+	}
+	if strings.TrimPrefix(who, aliasPrefix)[0] == 'z' {
 		return who + "@z.test"
 	}
 	return who + "@y.test"
@@ -57,274 +65,24 @@ func addressOf(who string) string {
 
 // A letter is one message in a sender's queue.
 type letter struct {
-	id      int
-	bad     bool // has a test signature
-	large   bool // is larger than the window
-	late    bool // the signature follows the body
-	content string
-	left    []string          // recipients without a final reply
-	told    map[string]string // the final replies: "250", "550"
-	unheard int               // attempts whose reply the sender did not wait for
-	history []string          // of transactions, to explain a failure
-}
+	id       int
+	bad      bool           // has a test signature
+	large    bool           // is larger than the window
+	late     bool           // the signature follows the body
+	bare     bool           // has a bare LF near its end
+	noID     bool           // has no Message-ID, like a program's daily report
+	start    int            // the round of its first attempt
+	releases map[string]int // by mailbox, after how many attempts its owner releases it
+	leaves   []string       // habit.leaves, for its first attempts
 
-// A troubled server fails at random, until the test ends its faults.
-type troubled struct {
-	lmtp bool
-
-	mu     sync.Mutex // guards the rest
-	faults []smtptest.Answer
-	every  int // a fault comes once in so many commands
-	n      int
-	to     map[int][]string // by connection, recipients of the transaction
-	letter map[int]string   // by connection, its ENVID
-	doubts map[string]int   // by letter and recipient: ends of data without a clear reply
-}
-
-func (s *troubled) hook(c smtptest.Command) (a smtptest.Answer) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	who := ""
-	switch c.Verb {
-	case "MAIL":
-		s.to[c.Conn] = nil
-		_, s.letter[c.Conn], _ = strings.Cut(c.Line, "ENVID=")
-	case "RCPT":
-		who, _, _ = strings.Cut(strings.TrimPrefix(c.Line, "RCPT TO:<"), "@")
-	case ".":
-		if s.lmtp {
-			who = s.to[c.Conn][c.Recipient]
-		}
-	case "greeting", "EHLO", "LHLO", "QUIT":
-		return a
-	}
-	switch {
-	case c.Verb == "RCPT" && who == "unknown", !s.lmtp && who == "gone":
-		a.Reply = "550 5.1.1 never"
-	case !s.lmtp && who == "full", who == "zfull", c.Verb == "." && who == "full":
-		a.Reply = "452 4.2.2 full"
-	case c.Verb == "." && who == "gone":
-		a.Reply = "550 5.2.1 never"
-	default:
-		if s.n++; len(s.faults) > 0 && s.n%s.every == 0 {
-			a, s.faults = s.faults[0], s.faults[1:]
-		}
-	}
-	if c.Verb == "RCPT" && a == (smtptest.Answer{}) {
-		s.to[c.Conn] = append(s.to[c.Conn], who)
-	}
-	if c.Verb == "." && a.Reply != "452 4.2.2 full" && a != (smtptest.Answer{}) {
-		from := 0
-		if s.lmtp {
-			from = c.Recipient // replies to earlier recipients are certain
-		}
-		for _, who := range s.to[c.Conn][from:] {
-			s.doubts[s.letter[c.Conn]+" "+who]++
-		}
-	}
-	return a
-}
-
-func (s *troubled) trouble(every int, faults []smtptest.Answer) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.n, s.every, s.faults = 0, every, faults
-}
-
-// A house is a Sluice with its two servers.
-type house struct {
-	*sluice
-	up, aside   *smtptest.Server
-	upT, asideT *troubled
-}
-
-func startHouse(t *testing.T, lmtp bool, window int64) *house {
-	h := &house{}
-	start := func(lmtp bool) (*smtptest.Server, *troubled) {
-		s := &troubled{lmtp: lmtp, every: 1, to: map[int][]string{}, letter: map[int]string{}, doubts: map[string]int{}}
-		return startServer(t, s.hook, func(up *smtptest.Server) { up.LMTP = lmtp }), s
-	}
-	h.up, h.upT = start(lmtp)
-	h.aside, h.asideT = start(false)
-	h.sluice = startSluice(t, h.up, lookahead(window), withModules(t, filter.Entry{Module: literal.Module{}}), func(c *config) {
-		if lmtp {
-			c.Route.Protocol = policy.LMTP
-		}
-		c.more = func(all *policy.Settings) {
-			all.Routes = append(all.Routes, policy.Route{
-				Name: "aside", Domains: []string{"z.test"}, TLS: policy.TLSNone, Servers: []policy.Server{{Address: h.aside.Addr()}},
-			})
-			all.Quarantine = "aside"
-			all.Mailboxes = mailboxesByKind(t)
-		}
-	})
-	awaitServer(t, h.aside, "the probe", func() bool {
-		total, open, _ := h.aside.Connections()
-		return total > 0 && open == 0
-	})
-	return h
-}
-
-func mailboxesByKind(t *testing.T) map[string]policy.Level {
-	action := func(a policy.Action) map[string]policy.RuleSetting {
-		return map[string]policy.RuleSetting{literal.RuleGTUBE: {Action: &a}}
-	}
-	var friends policy.List
-	if err := friends.Add("friend.test"); err != nil {
-		t.Fatal(err)
-	}
-	mark := "[spam]"
-	levels := map[string]policy.Level{
-		"friend": {Rules: action(policy.Deliver), Allow: &friends},
-		"tag":    {Rules: action(policy.Tag)}, "mark": {Rules: action(policy.Tag), SubjectMark: &mark},
-		"shadow": {Rules: action(policy.Reject), Shadow: true}, "quarantine": {Rules: action(policy.Quarantine)},
-		"discard": {Rules: action(policy.Discard)}, "reject": {Rules: action(policy.Reject)}, "defer": {Rules: action(policy.Defer)},
-	}
-	all := map[string]policy.Level{}
-	for name := range recipientKinds {
-		level, ok := levels[name]
-		if !ok {
-			level = policy.Level{Rules: action(policy.Deliver)}
-		}
-		all[addressOf(name)] = level
-	}
-	return all
-}
-
-// A habit is the way in which a sender makes an attempt.
-type habit struct {
-	net       int
-	most      int // recipients of a transaction
-	bdat      bool
-	pipelined bool
-	sizes     string // see size
-	shuffles  bool   // names the recipients in another order each time
-	leaves    string // "": waits for the reply; "early": breaks off; "late": does not wait for the reply
-}
-
-// size returns the size that the sender declares. Most declare the right one, some none, and some
-// add a line at each attempt.
-func (h habit) size(l *letter) string {
-	switch h.sizes {
-	case "none":
-		return ""
-	case "other":
-		return fmt.Sprintf(" SIZE=%d", len(l.content)+100*len(l.history))
-	}
-	return fmt.Sprintf(" SIZE=%d", len(l.content))
-}
-
-// attempt makes one attempt, in as many transactions as it needs. It ends early if the connection
-// breaks.
-func (h *house) attempt(t *testing.T, from string, l *letter, how habit) {
-	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, byte(how.net), 1)}}
-	c, err := d.DialContext(t.Context(), "tcp", h.addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	c.SetDeadline(time.Now().Add(promiseGuard))
-	s := &senderSession{c: c, in: bufio.NewReader(c)}
-	s.reply()
-	if s.ask("EHLO client.test"); s.failed {
-		return
-	}
-	for to := range slices.Chunk(slices.Clone(l.left), how.most) {
-		h.transaction(s, from, l, to, how)
-		if s.failed || how.leaves != "" {
-			return
-		}
-	}
-	s.ask("QUIT")
-}
-
-func (h *house) transaction(s *senderSession, from string, l *letter, to []string, how habit) {
-	lines := []string{fmt.Sprintf("MAIL FROM:<%s> ENVID=%d%s", from, l.id, how.size(l))}
-	for _, who := range to {
-		lines = append(lines, "RCPT TO:<"+addressOf(who)+">")
-	}
-	var replies []string
-	if how.pipelined {
-		s.write(strings.Join(lines, "\r\n") + "\r\n")
-	}
-	for _, line := range lines {
-		if !how.pipelined {
-			s.write(line + "\r\n")
-		}
-		replies = append(replies, s.reply())
-	}
-	history := ""
-	defer func() { l.history = append(l.history, history) }()
-	var accepted []string
-	for i, r := range replies[1:] {
-		history += to[i] + " " + r[:3] + ", "
-		switch r[0] {
-		case '2':
-			accepted = append(accepted, to[i])
-		case '5':
-			l.settle(to[i], r)
-		}
-	}
-	if s.failed || len(accepted) == 0 {
-		s.ask("RSET")
-		return
-	}
-	octets := fmt.Sprintf("BDAT %d LAST\r\n%s", len(l.content), l.content)
-	if !how.bdat {
-		if s.ask("DATA")[0] != '3' {
-			return
-		}
-		octets = l.content + ".\r\n"
-	}
-	switch how.leaves {
-	case "early":
-		s.write(octets[:len(octets)/2])
-		return
-	case "late":
-		l.unheard++
-		s.write(octets)
-		return
-	}
-	s.write(octets)
-	r := s.reply()
-	history += "end of data " + r[:3]
-	if r[0] != '4' {
-		for _, who := range accepted {
-			l.settle(who, r)
-		}
-	}
-}
-
-func (l *letter) settle(who, reply string) {
-	l.told[who] = reply
-	l.left = slices.DeleteFunc(l.left, func(w string) bool { return w == who })
-}
-
-// A senderSession treats the end of the connection as a 4xx.
-type senderSession struct {
-	c      net.Conn
-	in     *bufio.Reader
-	failed bool
-}
-
-func (s *senderSession) write(octets string) { _, _ = io.WriteString(s.c, octets) }
-
-func (s *senderSession) ask(line string) string {
-	s.write(line + "\r\n")
-	return s.reply()
-}
-
-func (s *senderSession) reply() string {
-	for {
-		line, err := s.in.ReadString('\n')
-		if err != nil || strings.HasPrefix(line, "421") {
-			s.failed = true
-			return "421"
-		}
-		if line[3] == ' ' {
-			return line
-		}
-	}
+	content  string
+	attempts int
+	took     map[string]int    // by recipient, the attempts until the final reply
+	released map[string]int    // by mailbox, the attempts until the release
+	left     []string          // recipients without a final reply
+	told     map[string]string // the final replies: "250", "550"
+	unheard  int               // attempts whose reply the sender did not wait for
+	history  []string          // of transactions, to explain a failure
 }
 
 // faults are the answers of a server that fails once.
@@ -337,6 +95,19 @@ var faults = []smtptest.Answer{
 // for each kind of recipient that cannot share a reply with others.
 const attemptsAtPeace = 16
 
+// troubledRounds is the number of rounds in which servers and senders may fail.
+const troubledRounds = 4
+
+// A scenario is one sender's queue. It writes to the same few people, in the same way each time.
+type scenario struct {
+	letters []*letter
+	how     habit
+	seed    uint64 // for the networks, and the order of recipients
+	// bound is the number of attempts within which all must have their letter whose own verdict is to deliver it.
+	// After a release they count anew. 0: only attemptsAtPeace applies.
+	bound int
+}
+
 // TestI1Ledger checks the promise: a sender gets a 2xx only after a commit, and a 5xx only from
 // policy or a server (I4).
 func TestI1Ledger(t *testing.T) {
@@ -347,56 +118,196 @@ func TestI1Ledger(t *testing.T) {
 			houses = append(houses, startHouse(t, lmtp, window))
 		}
 	}
-	kinds := make([]string, 0, len(recipientKinds))
-	for name := range recipientKinds {
-		kinds = append(kinds, name)
+	serial := 0
+	for name, s := range knownScenarios() {
+		serial++
+		t.Run(name, func(t *testing.T) { houses[0].play(t, t, serial, s) })
 	}
-	slices.Sort(kinds)
-	round := 0
-	rapid.Check(t, func(rt *rapid.T) {
-		round++
-		h := rapid.SampledFrom(houses).Draw(rt, "house")
-		from := fmt.Sprintf("s%d@x.test", round)
-		// This sender writes to the same few people, in the same way each time.
-		some := rapid.SliceOfNDistinct(rapid.SampledFrom(kinds), 1, 6, rapid.ID).Draw(rt, "people")
-		var letters []*letter
-		for i := range rapid.IntRange(1, 3).Draw(rt, "letters") {
-			letters = append(letters, drawLetter(rt, round*10+i, some))
-		}
-		how := habit{
-			most: rapid.SampledFrom([]int{100, 100, 100, 2, 1}).Draw(rt, "most"), shuffles: rapid.Bool().Draw(rt, "shuffles"),
-			bdat: rapid.Bool().Draw(rt, "BDAT"), pipelined: rapid.Bool().Draw(rt, "pipelined"),
-		}
-		if len(letters) == 1 { // several messages of the same size can delay each other
-			how.sizes = rapid.SampledFrom([]string{"", "none", "other"}).Draw(rt, "sizes")
-		}
-		attempt := func(l *letter, leaves string) {
-			if how.shuffles && len(l.left) > 1 {
-				l.left = rapid.Permutation(l.left).Draw(rt, "order")
+	t.Run("generated", func(t *testing.T) {
+		rapid.Check(t, func(rt *rapid.T) {
+			serial++
+			h, s := rapid.SampledFrom(houses).Draw(rt, "house"), drawScenario(rt)
+			if rapid.IntRange(0, 2).Draw(rt, "trouble") > 0 {
+				h.drawTrouble(rt, s)
+			} else {
+				s.bound = s.findBound()
 			}
-			how.net, how.leaves = rapid.IntRange(1, 3).Draw(rt, "net"), leaves
+			h.play(t, rt, serial, s)
+		})
+	})
+}
+
+// knownScenarios are those that chance rarely finds.
+func knownScenarios() map[string]scenario {
+	to, atOnce := strings.Fields, map[string]int{"hold": 1}
+	reports := func(large bool) []*letter {
+		return []*letter{
+			{bad: true, noID: true, large: large, left: to("hold"), releases: atOnce},
+			{bad: true, noID: true, large: large, left: to("hold deliver"), start: 3, releases: map[string]int{"hold": 9}},
+		}
+	}
+	released := func(l letter) []*letter {
+		l.bad, l.large, l.left, l.releases = true, true, to("hold deliver"), atOnce
+		return []*letter{&l}
+	}
+	bystanders := []*letter{{bad: true, left: to("hold other-hold")}}
+	for start := 8; start < 16; start++ {
+		bystanders = append(bystanders, &letter{left: to("hold"), start: start})
+	}
+	data, chunks := habit{most: 100, pipelined: true}, habit{most: 100, pipelined: true, chunks: 3}
+	return map[string]scenario{
+		"the next report after a release":       {letters: reports(false), how: data, bound: 2},
+		"the next large report after a release": {letters: reports(true), how: habit{most: 100}, bound: 2},
+		"released after chunks":                 {letters: released(letter{}), how: chunks, bound: 3},
+		"released after a break":                {letters: released(letter{leaves: to("early")}), how: data, bound: 4},
+		"released with a bare LF":               {letters: released(letter{bare: true}), how: data, bound: 3},
+		"released with a bare LF in chunks":     {letters: released(letter{bare: true}), how: chunks, bound: 3},
+		"released after a long wait": {
+			letters: []*letter{{bad: true, left: to("hold other-hold"), releases: map[string]int{"hold": 14, "other-hold": 17}}}, how: data, bound: 2,
+		},
+		"a chunk is deferred for one tenant": {
+			letters: []*letter{{bad: true, large: true, left: to("other-defer deliver")}}, how: chunks, bound: 2,
+		},
+		"clean mail beside a held message": {letters: bystanders, how: data, bound: 2},
+		"two names of a mailbox": {
+			letters: []*letter{{bad: true, left: to("quarantine alias-quarantine deliver")}}, how: data, bound: 1,
+		},
+	}
+}
+
+func drawScenario(rt *rapid.T) scenario {
+	kinds := append([]string{"hold", "deliver"}, slices.Sorted(maps.Keys(recipientKinds))...) // the first are drawn most often
+	some := rapid.SliceOfNDistinct(rapid.SampledFrom(kinds), 1, 6, rapid.ID).Draw(rt, "people")
+	if rapid.IntRange(0, 3).Draw(rt, "alias") == 3 {
+		some = append(some, aliasPrefix+some[0])
+	}
+	s := scenario{seed: rapid.Uint64().Draw(rt, "seed"), how: habit{
+		most: rapid.SampledFrom([]int{100, 100, 100, 2, 1}).Draw(rt, "most"), shuffles: rapid.Bool().Draw(rt, "shuffles"),
+		chunks: rapid.SampledFrom([]int{0, 3, 0, 1}).Draw(rt, "chunks"), pipelined: rapid.Bool().Draw(rt, "pipelined"),
+	}}
+	noID := rapid.Bool().Draw(rt, "no Message-ID")
+	for range rapid.IntRange(1, 3).Draw(rt, "letters") {
+		s.letters = append(s.letters, drawLetter(rt, noID, some))
+	}
+	if len(s.letters) == 1 { // several messages of the same size can delay each other
+		s.how.sizes = rapid.SampledFrom([]string{"", "none", "other"}).Draw(rt, "sizes")
+	}
+	return s
+}
+
+// drawTrouble lets the servers and the sender fail in the first rounds.
+func (h *house) drawTrouble(rt *rapid.T, s scenario) {
+	rare := rapid.IntRange(1, 9)
+	h.upT.trouble(rare.Draw(rt, "up: every"), rapid.SliceOfN(rapid.SampledFrom(faults), 0, 6).Draw(rt, "up: faults"))
+	h.asideT.trouble(rare.Draw(rt, "aside: every"), rapid.SliceOfN(rapid.SampledFrom(faults), 0, 3).Draw(rt, "aside: faults"))
+	for _, l := range s.letters {
+		n := troubledRounds - l.start
+		l.leaves = rapid.SliceOfN(rapid.SampledFrom([]string{"", "", "", "early", "late"}), n, n).Draw(rt, "leaves")
+	}
+}
+
+// findBound returns the bound of a scenario without faults: two attempts for each recipient, one to
+// part him from the others and one for his copy, and one for the note of another letter.
+func (s scenario) findBound() (bound int) {
+	for _, l := range s.letters {
+		bound = max(bound, 2*len(l.left))
+	}
+	return bound + min(1, len(s.letters)-1)
+}
+
+// A reporter is a testing.T or a rapid.T.
+type reporter interface{ Errorf(string, ...any) }
+
+// play runs the queue of a scenario again and again, and checks each letter. No two scenarios may have one serial.
+func (h *house) play(t *testing.T, report reporter, serial int, s scenario) {
+	from, random := fmt.Sprintf("s%d@x.test", serial), rand.New(rand.NewPCG(s.seed, 0))
+	for i, l := range s.letters {
+		l.id = serial*10 + i
+		l.write()
+	}
+	h.keys.Clear()
+	before := len(h.records(0))
+	for round, end := 0, troubledRounds+attemptsAtPeace; round < end; round++ {
+		if round == troubledRounds {
+			h.upT.trouble(1, nil)
+			h.asideT.trouble(1, nil)
+		}
+		for _, l := range s.letters {
+			if round < l.start || len(l.left) == 0 {
+				continue
+			}
+			how := s.how
+			how.net = 1 + random.IntN(3)
+			if l.attempts < len(l.leaves) {
+				how.leaves = l.leaves[l.attempts]
+			}
+			if how.shuffles {
+				random.Shuffle(len(l.left), reflect.Swapper(l.left))
+			}
+			if h.release(l, h.records(0)[before:]) {
+				end = max(end, round+attemptsAtPeace)
+			}
 			h.attempt(t, from, l, how)
 		}
-		rare := rapid.IntRange(1, 9)
-		h.upT.trouble(rare.Draw(rt, "up: every"), rapid.SliceOfN(rapid.SampledFrom(faults), 0, 6).Draw(rt, "up: faults"))
-		h.asideT.trouble(rare.Draw(rt, "aside: every"), rapid.SliceOfN(rapid.SampledFrom(faults), 0, 3).Draw(rt, "aside: faults"))
-		for range 4 {
-			for _, l := range letters {
-				attempt(l, rapid.SampledFrom([]string{"", "", "", "early", "late"}).Draw(rt, "leaves"))
+	}
+	h.awaitSessions(0)
+	for _, l := range s.letters {
+		h.check(report, l)
+		l.checkRecords(report, h.records(0)[before:])
+		for who, took := range l.took {
+			if took -= l.released[strings.TrimPrefix(who, aliasPrefix)]; s.bound > 0 && took > s.bound && l.resultFor(who) == "up" {
+				report.Errorf("late: letter %d to %s took %d attempts, want %d\n%s", l.id, who, took, s.bound, strings.Join(l.history, "\n"))
 			}
 		}
-		h.upT.trouble(1, nil)
-		h.asideT.trouble(1, nil)
-		for range attemptsAtPeace {
-			for _, l := range letters {
-				attempt(l, "")
+	}
+}
+
+// release lets each owner whose time has come release the first row that he has for a letter. It reports whether any did.
+func (h *house) release(l *letter, records []stream.Record) (did bool) {
+	for _, r := range records {
+		for _, to := range r.Recipients {
+			who := strings.TrimPrefix(to.To.Local(), aliasPrefix)
+			isListed := r.Helo == l.helo() && r.Hold != "" && cmp.Or(to.Verdict, r.Verdict) == stream.Held
+			if after := l.releases[who]; isListed && 0 < after && after <= l.attempts && l.released[who] == 0 {
+				h.keys.Store(who+" "+r.Hold, true)
+				l.released[who], did = l.attempts, true
 			}
 		}
-		h.awaitSessions(0)
-		for _, l := range letters {
-			h.check(rt, l)
+	}
+	return did
+}
+
+// checkRecords checks that a letter has one key, and is recorded as delivered only where it is.
+func (l *letter) checkRecords(t reporter, records []stream.Record) {
+	key := ""
+	for _, r := range records {
+		if r.Helo != l.helo() {
+			continue
 		}
-	})
+		if key = cmp.Or(key, r.Hold); r.Hold != "" && r.Hold != key {
+			t.Errorf("two rows: letter %d has the keys %s and %s", l.id, key, r.Hold)
+			return
+		}
+		for _, to := range r.Recipients {
+			isDue := l.resultFor(to.To.Local()) == "up" || to.To.Domain() == "z.test"
+			if cmp.Or(to.Verdict, r.Verdict) == stream.Delivered && !isDue {
+				t.Errorf("falsely recorded as delivered: letter %d to %s", l.id, to.To.Local())
+			}
+		}
+	}
+}
+
+// resultFor returns what has to become of a letter for a recipient. No other recipient has a part in that.
+func (l *letter) resultFor(who string) string {
+	who = strings.TrimPrefix(who, aliasPrefix)
+	switch kind := recipientKinds[who]; {
+	case !l.bad, l.released[who] > 0:
+		return kind.good
+	case kind.bad == "held":
+		return "waits"
+	default:
+		return kind.bad
+	}
 }
 
 // TestI1NobodyWaitsForOthers has recipients who are deferred for days named before others, while
@@ -448,16 +359,20 @@ func TestI5LateDiscard(t *testing.T) {
 	h.check(t, l)
 }
 
-func drawLetter(rt *rapid.T, id int, some []string) *letter {
+func drawLetter(rt *rapid.T, noID bool, some []string) *letter {
 	l := &letter{
-		id: id, bad: rapid.Bool().Draw(rt, "bad"), large: rapid.Bool().Draw(rt, "large"), late: rapid.Bool().Draw(rt, "late"),
+		bad: rapid.Bool().Draw(rt, "bad"), large: rapid.Bool().Draw(rt, "large"), late: rapid.Bool().Draw(rt, "late"),
+		noID: noID, start: rapid.IntRange(0, troubledRounds-1).Draw(rt, "start"), releases: map[string]int{},
 	}
 	for _, who := range some {
 		if rapid.IntRange(0, 3).Draw(rt, "to "+who) > 0 {
 			l.left = append(l.left, who)
 		}
+		if recipientKinds[who].bad == "held" {
+			l.releases[who] = rapid.SampledFrom([]int{1, 0, 2, 10}).Draw(rt, who+" releases")
+		}
 	}
-	return l.write()
+	return l
 }
 
 // write creates the letter's content.
@@ -472,14 +387,21 @@ func (l *letter) write() *letter {
 	if l.late {
 		signature, body = body, signature
 	}
-	l.content = fmt.Sprintf("X-Ledger: %d\r\nMessage-ID: <%d@x.test>\r\nSubject: x\r\n\r\n%s%s%s\r\n",
-		l.id, l.id, signature, body, strings.Repeat("x", l.id%10)) // each with another size
-	l.told = map[string]string{}
+	if l.bare {
+		body += "one\ntwo\r\n"
+	}
+	stamp := fmt.Sprintf("Message-ID: <%d@x.test>", l.id)
+	if l.noID {
+		stamp = "Date: Mon, 4 Jan 2027 06:00:00 +0000"
+	}
+	l.content = fmt.Sprintf("X-Ledger: %d\r\n%s\r\nSubject: x\r\n\r\n%s%s%s\r\n",
+		l.id, stamp, signature, body, strings.Repeat("x", l.id%10)) // each with another size
+	l.told, l.took, l.released = map[string]string{}, map[string]int{}, map[string]int{}
 	return l
 }
 
 // check compares what the sender of a letter was told with what the servers have.
-func (h *house) check(t interface{ Errorf(string, ...any) }, l *letter) {
+func (h *house) check(t reporter, l *letter) {
 	field := fmt.Sprintf("X-Ledger: %d\r\n", l.id)
 	copiesAt := func(s *smtptest.Server, who string) (n int) {
 		for _, m := range s.Messages() {
@@ -489,14 +411,15 @@ func (h *house) check(t interface{ Errorf(string, ...any) }, l *letter) {
 		}
 		return n
 	}
-	for _, who := range append(slices.Collect(maps.Keys(l.told)), l.left...) {
-		want := recipientKinds[who].good
-		if l.bad {
-			want = recipientKinds[who].bad
-		}
-		up, aside, told := copiesAt(h.up, who), copiesAt(h.aside, who), l.told[who]
-		key := fmt.Sprintf("%d %s", l.id, who)
+	everybody := append(slices.Collect(maps.Keys(l.told)), l.left...)
+	for _, who := range everybody {
+		want, mailbox := l.resultFor(who), strings.TrimPrefix(who, aliasPrefix)
+		up, aside, told := copiesAt(h.up, mailbox), copiesAt(h.aside, mailbox), l.told[who]
+		key := fmt.Sprintf("%d %s", l.id, mailbox)
 		allowed := 1 + l.unheard + h.upT.doubts[key] + h.asideT.doubts[key]
+		if slices.Contains(everybody, mailbox) && slices.Contains(everybody, aliasPrefix+mailbox) {
+			allowed++ // the two names may come in two transactions
+		}
 		fail := func(class string) {
 			t.Errorf("%s: letter %d to %s: told %q, %d copies at the server, %d in the quarantine\n%s",
 				class, l.id, who, told, up, aside, strings.Join(l.history, "\n"))
