@@ -93,6 +93,7 @@ func TestWhatCounts(t *testing.T) {
 		"in the vault":       {record(stream.Quarantined, 250, "r"), held, rules{"r": {Held: 1}}},
 		"at its sender":      {record(stream.Held, 451, "r"), held, rules{"r": {Held: 1}}},
 		"after a release":    {record(stream.Delivered, 250, "", to{Tenant: "school", Code: 250, Released: true}), counts{}, nil},
+		"named twice":        {record(stream.Delivered, 250, "", to{Tenant: "school", Code: 250}, to{Tenant: "school", Code: 250, Repeated: true}), one, nil},
 		"after a lost 250":   {record(stream.Delivered, 250, "", earlier, unknown), counts{}, nil},
 		"refused":            {record(stream.Rejected, 550, "r"), counts{stats.Spam: 1, stats.Refused: 1}, rules{"r": {Refused: 1}}},
 		"discarded":          {record(stream.Discarded, 250, "r"), counts{stats.Spam: 1, stats.Refused: 1}, rules{"r": {Refused: 1}}},
