@@ -69,6 +69,10 @@ func IsNoMailbox(r wire.Reply, at Stage) bool {
 	return at == AtRCPT && slices.Contains(mailboxCodes, r.Code) && !has(aboutOther)
 }
 
+// AcceptsDomain reports whether the reply to RCPT for a domain's postmaster shows that the server takes that domain's
+// mail. "No such mailbox" does, as many domains have no postmaster.
+func AcceptsDomain(r wire.Reply) bool { return r.Class() == 2 || IsNoMailbox(r, AtRCPT) }
+
 // wordsOf returns the words of a text in lower case, each between two spaces. It leaves out addresses, which
 // the client has chosen.
 func wordsOf(text string) string {
