@@ -23,6 +23,8 @@ func (s *fakeSite) Installation() backend.Installation {
 	return now
 }
 
+func (*fakeSite) TestDomains(context.Context, backend.DomainTest) []string { return nil }
+
 func (*fakeSite) TestRecipients(_ context.Context, domain string) backend.Check {
 	return backend.Check{OK: true, Text: "<b>" + domain}
 }

@@ -179,6 +179,6 @@ func TestNewTenantWithoutSTARTTLS(t *testing.T) {
 	s.press("operator", "/tenants", 400, "not with the TLS that is demanded here", form...)
 	s.press("operator", "/tenants", 200, "Mail for this domain is accepted", append(form, "tls", "may")...)
 	s.send("250", "a@x.test", "a@shop.test", "hello", "a.txt")
-	s.operate(`PUT /tenants/shop {"tls": null}`, "200 ")
+	s.operate(`PUT /tenants/shop {"tls": null}`, "200 ", "cannot be asked about shop.test")
 	s.send("4", "a@x.test", "a@shop.test", "", "")
 }

@@ -19,6 +19,7 @@ import (
 	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/routing"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/brand"
 	"sluice/policy"
 	"sluice/settings"
@@ -55,11 +56,10 @@ func (c *Pages) saveSection(q *web.Call, owner, section string) (any, error) {
 		t := c.setup.Changed(owner).Thresholds
 		_ = json.Unmarshal(in["thresholds"], &t) // empty if none has changed
 		page.WhatIf, err = c.compare(q, owner, c.withThresholds(owner, t))
-	case try && page.Section == "domains" && q.Form("servers") == "":
-		err = web.BadInput("servers", "Enter the servers to test.")
+	case try && page.Section == "domains" && (q.Form("servers") == "" || slices.Contains(q.PostForm["reset"], "servers")):
+		err = web.BadInput("servers", "Enter the servers to test. Those that Reset brings back are tested when you save.")
 	case try && page.Section == "domains" && page.May["servers"]:
-		err = c.gate.TryServers(routing.WithTLS(q.Context(), q.Form("tls")), q.Who, owner, withPorts(imports.Words(q.Form("servers"))), nil)
-		page.Saved = &web.Note{Head: "All of them answer, and accept mail for postmaster"}
+		page.Saved, err = c.tryServers(q, owner)
 	case try, len(in) == 0 && len(page.Fields()) == 0:
 		err = web.ErrForbidden
 	default:
@@ -77,6 +77,19 @@ func (c *Pages) saveSection(q *web.Call, owner, section string) (any, error) {
 		return nil, err
 	}
 	return page, err
+}
+
+// tryServers tests the servers of a form as saving them would.
+func (c *Pages) tryServers(q *web.Call, owner string) (*web.Note, error) {
+	ctx, servers := routing.WithTLS(q.Context(), q.Form("tls")), withPorts(imports.Words(q.Form("servers")))
+	test := backend.DomainTest{Owners: []string{owner}, Servers: servers, Began: time.Now()}
+	if err := c.gate.TryServers(ctx, q.Who, owner, servers, nil); err != nil {
+		return nil, err
+	}
+	if c.gate.WarnOfServers(ctx, q, test); len(q.Once.Warnings) > 0 {
+		return &web.Note{Class: "soon", Head: "All of them answer, but read this before you save"}, nil
+	}
+	return &web.Note{Head: "All of them answer, and accept mail for postmaster"}, nil
 }
 
 func (c *Pages) confirmSaved(q *web.Call, owner string) *web.Note {

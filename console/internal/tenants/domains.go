@@ -133,6 +133,9 @@ func (c *Pages) changeDomain(q *web.Call) (any, error) {
 		c.addRecords(q, page)
 		return page, err
 	}
+	if len(q.Once.Warnings) > 0 { // a redirect would lose them
+		return c.showDomain(q)
+	}
 	return web.Redirect(next), nil
 }
 

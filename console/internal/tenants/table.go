@@ -29,6 +29,7 @@ type TenantList struct {
 
 	MayAdd bool         `json:"-"`
 	Wrong  *web.Failure `json:"-"` // the error in the form for a new tenant
+	Added  string       `json:"-"` // the path at which the setup of a new tenant goes on
 
 	query listQuery
 }

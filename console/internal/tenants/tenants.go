@@ -108,10 +108,16 @@ func (c *Pages) addTenant(q *web.Call) (any, error) {
 		page.Wrong = c.log.FailureOf(err)
 		return page, err
 	}
+	next := web.OwnerPath("/settings", policy.TenantOwner+name) + "?section=domains"
 	if domains := c.setup.Tenant(name).Domains; len(domains) == 1 {
-		return web.Redirect(web.DomainPath(domains[0])), nil
+		next = web.DomainPath(domains[0])
 	}
-	return web.Redirect(web.OwnerPath("/settings", policy.TenantOwner+name) + "?section=domains"), nil
+	if len(q.Once.Warnings) == 0 {
+		return web.Redirect(next), nil
+	}
+	page := c.findTenants(listQuery{sort: byTrouble, limit: pageRows}) // a redirect would lose the warnings
+	page.Added, q.PostForm = next, nil
+	return page, nil
 }
 
 // deleteTenant removes a tenant with its domains and all their records.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/audit"
@@ -145,11 +146,19 @@ func (c *Gate) SaveEdit(q *Call, changes []settings.Change, list *ListEdit) erro
 	if len(changes) == 0 {
 		return nil
 	}
+	began := time.Now()
 	changes, err := c.PermitAll(q, changes, list)
 	if err != nil {
 		return err
 	}
-	return c.savePermitted(q, changes, list)
+	rerouted := c.listRerouted(changes)
+	if err := c.savePermitted(q, changes, list); err != nil {
+		return err
+	}
+	if len(rerouted) > 0 {
+		c.WarnOfServers(q.Context(), q, backend.DomainTest{Owners: rerouted, Began: began})
+	}
+	return nil
 }
 
 // savePermitted is SaveEdit after the check of rights.

@@ -12,6 +12,7 @@ import (
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -80,6 +81,26 @@ func (c *Gate) TryServers(ctx context.Context, p *Person, owner string, servers,
 		}
 	}
 	return nil
+}
+
+// listRerouted returns the domains and tenants whose mail takes a new way once some changes are saved.
+func (c *Gate) listRerouted(changes []settings.Change) (owners []string) {
+	for _, change := range changes {
+		switch kind := change.Kind; {
+		case kind == routing.Domain && change.Value != "":
+			owners = append(owners, change.Name)
+		case kind == settings.Domain && change.Value != "",
+			(kind == settings.Servers || kind == routing.TLS) && change.Value != c.setup.FindValue(change):
+			owners = append(owners, change.Owner)
+		}
+	}
+	return owners
+}
+
+// WarnOfServers adds to the answer what a test finds with the visitor's rights. Its owners are of one tenant.
+func (c *Gate) WarnOfServers(ctx context.Context, q *Call, test backend.DomainTest) {
+	test.Inside, test.NamesServers = q.Who.All, c.rights.MaySet(q.Who, test.Owners[0], settings.Servers)
+	q.Once.Warnings = append(q.Once.Warnings, c.site.TestDomains(ctx, test)...)
 }
 
 // withPlannedTLS returns the context in which an attempt's servers are tested.

@@ -187,6 +187,8 @@ func (plainSite) TestScanners(context.Context) []backend.Check   { return nil }
 func (plainSite) ScanTestVirus(context.Context, string) error    { return errors.ErrUnsupported }
 func (plainSite) SendSampleDigest(context.Context, string) error { return errors.ErrUnsupported }
 
+func (plainSite) TestDomains(context.Context, backend.DomainTest) []string { return nil }
+
 func (plainSite) TestRecipients(_ context.Context, domain string) backend.Check {
 	return backend.Check{Text: "This program cannot test the server of " + domain + "."}
 }

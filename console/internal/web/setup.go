@@ -343,17 +343,14 @@ func (p *plan) tenantOf(owner string) (tenant string, ok bool) {
 
 // testServer is Site.Test, also for a tenant that has no domain yet.
 func (c *Setup) testServer(ctx context.Context, owner, server string, inside bool) error {
+	var added []string
+	if c.plan != nil {
+		added = slices.Sorted(maps.Keys(c.plan.domains))
+	}
+	ctx = routing.WithDomains(ctx, added)
 	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
 	if !isTenant || name == "" || len(c.Tenant(name).Domains) > 0 || c.site.InFile(name) {
 		return c.conf.Site.Test(ctx, owner, server, inside)
 	}
-	first := ""
-	if c.plan != nil {
-		for domain := range c.plan.domains {
-			if first == "" || domain < first {
-				first = domain
-			}
-		}
-	}
-	return c.site.TestNew(ctx, first, server, inside)
+	return c.site.TestNew(ctx, cmp.Or(added...), server, inside)
 }

@@ -48,6 +48,19 @@ func PlannedTLS(ctx context.Context) string {
 	return word
 }
 
+type domainsKey struct{}
+
+// WithDomains returns a context in which servers are also tested with domains that are not saved yet.
+func WithDomains(ctx context.Context, domains []string) context.Context {
+	return context.WithValue(ctx, domainsKey{}, domains)
+}
+
+// PlannedDomains returns those of WithDomains.
+func PlannedDomains(ctx context.Context) []string {
+	domains, _ := ctx.Value(domainsKey{}).([]string)
+	return domains
+}
+
 // FindHomes returns, by tenant, the route that takes the mail of added domains if there is no provision.route: the first
 // that names its servers and has a domain of the tenant.
 func FindHomes(routes []policy.Route, tenants []policy.Tenant) map[string]*policy.Route {

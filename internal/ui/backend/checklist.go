@@ -1,6 +1,9 @@
 package backend
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Kinds of changes that the checklist saves. Package settings says what their values are.
 const (
@@ -15,6 +18,8 @@ type Readiness interface {
 	Installation() Installation
 	// TestRecipients asks a domain's server for a mailbox that does not exist, and for one that does.
 	TestRecipients(ctx context.Context, domain string) Check
+	// TestDomains asks servers whether they accept their domains. It returns warnings, also about what it has left out.
+	TestDomains(ctx context.Context, t DomainTest) []string
 	// TestScanners asks each DNS list and each antivirus engine.
 	TestScanners(ctx context.Context) []Check
 	// ScanTestVirus returns nil if a message with EICAR for a mailbox is rejected, or would be without shadow mode.
@@ -22,6 +27,15 @@ type Readiness interface {
 	ScanTestVirus(ctx context.Context, mailbox string) error
 	// SendSampleDigest sends a mailbox a digest of one made-up message, as shadow mode quarantines none.
 	SendSampleDigest(ctx context.Context, mailbox string) error
+}
+
+// A DomainTest says which servers are asked about which domains.
+type DomainTest struct {
+	Owners       []string  // domains and tenants
+	Servers      []string  // nil: those in force
+	Began        time.Time // before typed servers were tested, whose replies then count
+	Inside       bool      // as for console.Site.Test
+	NamesServers bool      // the reader may see their addresses
 }
 
 // An Installation has facts about the configuration in force.

@@ -81,7 +81,7 @@ func (l *life) start(i int) {
 	if p.vault, err = vault.New(vault.Options{Stores: stores, Now: clock.Earliest, Latest: clock.Latest, Stamp: p.Stamp, Settings: vault.Settings{Keys: []string{lifeVaultKey}}}); err != nil {
 		l.fail("%v", err)
 	}
-	p.Parts = Parts{Log: log, Vault: p.vault, Renewed: func(_, _ *State) {}, Commanded: func() []console.Commanded { return nil }}
+	p.Parts = Parts{Log: log, Server: acceptingServer{}, Vault: p.vault, Renewed: func(_, _ *State) {}, Commanded: func() []console.Commanded { return nil }}
 	p.courier = &vaultmail.Courier{Vault: p.vault, Send: l.take, Policy: p.Policy, Ledger: p.Ledger(), Sender: p.Sender}
 	mail := tracking.NewLog(l.history, nil, nil)
 	mail.SetTenures(p.Tenure)
@@ -224,4 +224,10 @@ func (l *life) take(_ context.Context, m stream.Sending) ([]wire.Reply, error) {
 	subject, _, _ = strings.Cut(subject, "\r\n")
 	l.taken[subject] = string(m.To[0].To.Bytes())
 	return []wire.Reply{{Code: 250}}, err
+}
+
+type acceptingServer struct{}
+
+func (acceptingServer) Ask(context.Context, *policy.Route, policy.Mailbox) wire.Reply {
+	return wire.Reply{Code: 250}
 }

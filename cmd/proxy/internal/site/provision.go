@@ -79,7 +79,7 @@ func (s *Site) TestNew(ctx context.Context, domain, address string, inside bool)
 	if domain == "" {
 		domain = dnsname.InPattern("*")
 	}
-	return s.testOn(ctx, template, template, domain, address, inside)
+	return s.testTyped(ctx, probe{address, domain, routeToTyped(ctx, template, template, address, inside)}, nil)
 }
 
 // provisionRoute returns the route that provision.route names, or nil.

@@ -8,8 +8,10 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"sluice/dns"
+	"sluice/internal/mail/bounce"
 	"sluice/internal/mail/dnsname"
 	"sluice/internal/problem"
 	"sluice/internal/tenant/routing"
@@ -28,15 +30,12 @@ func (s *Site) Test(ctx context.Context, owner, address string, inside bool) err
 		_, named := s.fileRoute(state, d).Named(address)
 		return named
 	}))]
-	return s.testOn(ctx, state.Setup.Policy.Route(domain), s.fileRoute(state, domain), domain, address, inside)
+	route := routeToTyped(ctx, state.Setup.Policy.Route(domain), s.fileRoute(state, domain), address, inside)
+	return s.testTyped(ctx, probe{address, domain, route}, domains)
 }
 
-// testOn tests a server in place of those of a route. file is the route as the configuration file has it.
-func (s *Site) testOn(ctx context.Context, route, file *policy.Route, domain, address string, inside bool) error {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return fmt.Errorf("%q is no host:port", address)
-	}
+// routeToTyped returns a route with one server in place of its own. file is the route as the configuration file has it.
+func routeToTyped(ctx context.Context, route, file *policy.Route, address string, inside bool) *policy.Route {
 	server, named := file.Named(address)
 	if !named {
 		server = policy.Server{Address: address}
@@ -50,24 +49,48 @@ func (s *Site) testOn(ctx context.Context, route, file *policy.Route, domain, ad
 			one.PublicOnly = one.Typed
 		}
 	}
+	return &one
+}
+
+// testTyped returns an error unless a server accepts the probe's domain, one that is being added, or one of the others.
+// The first probe is always sent, so that earlier refusals keep nobody from saving a repaired server.
+func (s *Site) testTyped(ctx context.Context, p probe, others []string) error {
+	host, _, err := net.SplitHostPort(p.server)
+	if err != nil {
+		return fmt.Errorf("%q is no host:port", p.server)
+	}
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
-	if err := s.checkAddresses(ctx, host, one.PublicOnly != nil); err != nil {
+	if err := s.checkAddresses(ctx, host, p.route.PublicOnly != nil); err != nil {
 		return err
 	}
-	to := policy.Mailbox{Local: "postmaster", Domain: domain}
-	if strings.HasPrefix(domain, dnsname.AnyLabel) {
-		to = policy.Mailbox{Local: "postmaster"} // every server takes that (RFC 5321 section 4.5.1)
+	r := s.ask(ctx, p)
+	if bounce.AcceptsDomain(r) {
+		return nil
 	}
-	if r := s.Parts.Server.Ask(ctx, &one, to); r.Class() != 2 {
-		if r.Enhanced == wire.ReplyInsecure.Enhanced {
-			if cause := s.FindTLSFault(ctx, &one, address); cause != "" {
-				return fmt.Errorf("it answers, but not with the TLS that is demanded here: %s", cause)
-			}
+	if r.Enhanced == wire.ReplyInsecure.Enhanced {
+		if cause := s.FindTLSFault(ctx, p.route, p.server); cause != "" {
+			return fmt.Errorf("it answers, but not with the TLS that is demanded here: %s", cause)
 		}
+	}
+	if isUnanswered(r) || strings.HasPrefix(p.domain, dnsname.AnyLabel) {
 		return fmt.Errorf("it says: %d %s", r.Code, r.Text)
 	}
-	return nil
+	ctx, stop := limitProbes(ctx)
+	defer stop()
+	refused := fmt.Errorf("it refuses postmaster@%s with %s", p.domain, quoteReply(r))
+	others = slices.DeleteFunc(slices.Concat(routing.PlannedDomains(ctx), others), func(d string) bool {
+		return d == p.domain || strings.HasPrefix(d, dnsname.AnyLabel)
+	})
+	for i, domain := range others {
+		switch r, whyNot := s.askSparingly(ctx, probe{p.server, domain, p.route}, time.Now()); {
+		case whyNot != "":
+			return fmt.Errorf("%w. It was not tested for %s: %s", refused, nameFirst(domain, len(others)-i), whyNot)
+		case bounce.AcceptsDomain(r):
+			return nil
+		}
+	}
+	return refused
 }
 
 // A reacher is a Server that can open a session without a message.

@@ -1,0 +1,203 @@
+package site
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"sluice/internal/mail/bounce"
+	"sluice/internal/mail/dnsname"
+	"sluice/internal/ui/backend"
+	"sluice/policy"
+	"sluice/settings"
+	"sluice/stream/conn"
+	"sluice/stream/wire"
+)
+
+const (
+	probeWait = 2 * time.Second // for all probes of one test
+	maxProbes = 100             // in one test; Postfix slows down after a hundred
+	// By default, fail2ban bans a host at its fifth refusal in ten minutes.
+	maxRefusals, refusalSpan = 4, 10 * time.Minute
+)
+
+// A probe asks one server for the postmaster of one domain.
+type probe struct {
+	server, domain string
+	route          *policy.Route // it has no other server
+}
+
+// A probeReply is what a server has said to a probe.
+type probeReply struct {
+	wire.Reply
+	domain string
+	tls    policy.TLSMode
+	at     time.Time
+}
+
+// probeReplies has those of the last refusalSpan, by server and in order.
+type probeReplies struct {
+	mu sync.Mutex
+	of map[string][]probeReply
+}
+
+func (m *probeReplies) add(p probe, r wire.Reply) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.of == nil {
+		m.of = map[string][]probeReply{}
+	}
+	m.of[p.server] = append(m.of[p.server], probeReply{r, p.domain, p.route.TLS, time.Now()})
+	server := p.server // the timer must not keep the route
+	time.AfterFunc(refusalSpan, func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if m.of[server] = m.of[server][1:]; len(m.of[server]) == 0 {
+			delete(m.of, server)
+		}
+	})
+}
+
+// ask sends a probe, and remembers the reply.
+func (s *Site) ask(ctx context.Context, p probe) wire.Reply {
+	to := policy.Mailbox{Local: "postmaster", Domain: p.domain}
+	if strings.HasPrefix(p.domain, dnsname.AnyLabel) {
+		to.Domain = "" // every server takes that (RFC 5321 section 4.5.1)
+	}
+	r := s.Parts.Server.Ask(ctx, p.route, to)
+	if !isUnanswered(r) || ctx.Err() != nil { // a tarpit delays its refusals
+		s.probed.add(p, r)
+	}
+	return r
+}
+
+// isUnanswered reports whether a reply is our own, and so says nothing about a domain.
+func isUnanswered(r wire.Reply) bool {
+	return slices.Contains([]wire.Reply{wire.ReplyUnreachable, wire.ReplyUnconfirmed, wire.ReplyBusy, wire.ReplyInsecure}, r)
+}
+
+// askSparingly is ask within the limits. If there is no reply, it says why. It does not ask again for a missing
+// postmaster, nor for a reply that has come since the test began.
+func (s *Site) askSparingly(ctx context.Context, p probe, began time.Time) (r wire.Reply, whyNot string) {
+	s.probed.mu.Lock()
+	recent, refusals := s.probed.of[p.server], 0
+	s.probed.mu.Unlock()
+	for _, old := range slices.Backward(recent) {
+		if old.domain == p.domain && old.tls == p.route.TLS && (old.at.After(began) || bounce.IsNoMailbox(old.Reply, bounce.AtRCPT)) {
+			return old.Reply, ""
+		}
+		if old.Class() != 2 {
+			refusals++
+		}
+	}
+	if refusals >= maxRefusals {
+		return r, "more failed tests could get this host banned there. Test again in ten minutes"
+	}
+	if r = s.ask(ctx, p); ctx.Err() != nil {
+		return wire.Reply{}, "the test ends after two seconds"
+	}
+	return r, ""
+}
+
+// limitProbes cancels a context after probeWait. A deadline would mark a slow server as silent, and mail would avoid it.
+func limitProbes(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	time.AfterFunc(probeWait, cancel)
+	return ctx, cancel
+}
+
+// TestDomains implements backend.Readiness. It asks the servers side by side, so that a slow one hides no other.
+func (s *Site) TestDomains(ctx context.Context, t backend.DomainTest) []string {
+	ctx, cancel := limitProbes(ctx)
+	defer cancel()
+	byServer, leftOut := s.planProbes(ctx, t)
+	found := make([][]string, len(byServer))
+	var asking []*conn.Errand // a panic in one must end only the request
+	for i, server := range slices.Sorted(maps.Keys(byServer)) {
+		name := "A mail server"
+		if t.NamesServers {
+			name = server
+		}
+		asking = append(asking, conn.Aside(func() { found[i] = s.probeServer(ctx, name, byServer[server], t.Began) }))
+	}
+	for _, one := range asking {
+		one.Wait()
+	}
+	return append(slices.Concat(found...), leftOut...)
+}
+
+// planProbes returns the probes of a test, and sentences about the domains that have none.
+func (s *Site) planProbes(ctx context.Context, t backend.DomainTest) (byServer map[string][]probe, leftOut []string) {
+	state, byServer, count := s.State(), map[string][]probe{}, 0
+	var domains []string
+	for _, owner := range t.Owners {
+		domains = append(domains, s.routedDomains(state, owner)...)
+	}
+	slices.Sort(domains)
+	domains = slices.Compact(domains)
+	for i, domain := range domains {
+		add := func(server string, route *policy.Route) {
+			byServer[server] = append(byServer[server], probe{server, domain, route})
+			count++
+		}
+		switch route := state.Setup.Policy.Route(domain); {
+		case count >= maxProbes:
+			return byServer, append(leftOut, "Not tested, as there are too many domains: "+nameFirst(domain, len(domains)-i)+".")
+		case strings.HasPrefix(domain, dnsname.AnyLabel):
+			leftOut = []string{"Wildcard domains were not tested."}
+		case t.Servers != nil && !slices.Contains(t.Owners, domain) && len(s.book.Of(domain, settings.Servers)) > 0: // it keeps its own
+		case t.Servers != nil:
+			for _, server := range t.Servers {
+				add(server, routeToTyped(ctx, route, s.fileRoute(state, domain), server, t.Inside))
+			}
+		case route.MX:
+			add("The MX of "+domain, route)
+		default:
+			for _, server := range route.Servers {
+				one := *route
+				one.Servers = []policy.Server{server}
+				add(server.Address, &one)
+			}
+		}
+	}
+	return byServer, leftOut
+}
+
+// probeServer sends one server its probes, and returns the warnings.
+func (s *Site) probeServer(ctx context.Context, name string, probes []probe, began time.Time) (warnings []string) {
+	say := func(format string, args ...any) { warnings = append(warnings, name+" "+fmt.Sprintf(format, args...)) }
+	for i, p := range probes {
+		switch r, whyNot := s.askSparingly(ctx, p, began); {
+		case whyNot != "":
+			say("was not tested for %s: %s.", nameFirst(p.domain, len(probes)-i), whyNot)
+			return warnings
+		case isUnanswered(r):
+			say("cannot be asked about %s: %s. It gets no mail while that lasts.", nameFirst(p.domain, len(probes)-i), quoteReply(r))
+			return warnings
+		case r.Class() == 2:
+		case bounce.AcceptsDomain(r):
+			say("has no mailbox postmaster@%s. That alone stops no other mail.", p.domain)
+		case r.Class() == 5:
+			say("refuses postmaster@%s with %s. Expect this domain’s mail to bounce there until the server accepts it.", p.domain, quoteReply(r))
+		default:
+			say("defers postmaster@%s with %s. Expect this domain’s mail to wait until the server accepts it.", p.domain, quoteReply(r))
+		}
+	}
+	return warnings
+}
+
+func quoteReply(r wire.Reply) string {
+	return "“" + wire.OneLine(bounce.FormatReply(r), maxCause) + "”"
+}
+
+// nameFirst names the first of count domains.
+func nameFirst(domain string, count int) string {
+	if count > 1 {
+		return fmt.Sprintf("%s and %d more", domain, count-1)
+	}
+	return domain
+}
