@@ -9,7 +9,7 @@ import (
 const MostUnrouted = 20
 
 // joinUnrouted makes one problem of each kind of MailUnrouted, and puts these first. Pods report one for each name, with
-// the subject "KIND NAME" and a text that ends in the name. Pods and kinds take turns, so that none fills all places.
+// the subject "KIND NAME" and a text that has the name after a colon. Pods and kinds take turns, so that none fills all places.
 func joinUnrouted(all []Problem) []Problem {
 	var named, joined, others []Problem
 	counts, turns := map[[2]string]int{}, map[string]int{}
@@ -25,7 +25,8 @@ func joinUnrouted(all []Problem) []Problem {
 	}
 	slices.SortStableFunc(named, func(a, b Problem) int { return turns[a.Subject] - turns[b.Subject] })
 	for _, p := range named[:min(len(named), MostUnrouted)] {
-		kind, name, _ := strings.Cut(p.Subject, " ")
+		kind, _, _ := strings.Cut(p.Subject, " ")
+		_, name, _ := strings.Cut(p.What, ": ")
 		if i := slices.IndexFunc(joined, func(j Problem) bool { return j.Subject == kind }); i >= 0 {
 			joined[i].What += ", " + name
 			joined[i].Since = earliest(joined[i].Since, p.Since)

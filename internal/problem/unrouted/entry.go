@@ -8,15 +8,17 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	"sluice/internal/problem"
+	"sluice/policy"
 )
 
 // A kind is a reason to take mail for the site's own, with the texts of its problem.
 type kind struct{ subject, what, remedy string }
 
 const (
-	domainRemedy = `Senders get 451 and try again for some days; once protection is on, such mail bounces. If a domain is yours, add it to "domains" ` +
+	domainRemedy = `Shadow mode lets such mail wait at its sender for some days; with protection on, it bounces. If a domain is yours, add it to "domains" ` +
 		"of a route, and reload. Anybody can point an MX record here, so ignore the others. See docs/mail-servers/domains.md."
-	clientRemedy = "They get 451 for other domains than yours, and 550 once protection is on. A program without a queue loses its message. " +
+	clientRemedy = "Their mail for other domains than yours is not delivered. What waits in shadow mode can bounce with protection on, " +
+		"and a program without a queue loses its message either way. " +
 		"If a client is yours alone, and no balancer or router that passes on strangers' connections, let it send through your mail server. " +
 		"See docs/mail-servers/postfix.md#programs-and-devices-that-relay."
 )
@@ -28,18 +30,41 @@ var (
 	providersClient = &kind{"provider", "Clients of a provider that your SPF record includes cannot relay", clientRemedy}
 )
 
+// A fate is what becomes of an entry's mail with protection on. In shadow mode, all of it waits.
+type fate int
+
+const (
+	mayBounce fate = iota // a local client has tried only in shadow mode, and its next reply depends on the port
+	waits
+	bounces
+)
+
+var fateTexts = [...]string{mayBounce: "mail may bounce now", waits: "mail waits", bounces: "mail bounces"}
+
+// fateOf returns what the code of a reply to a client shows.
+func fateOf(code int, client netip.Addr, isShadow bool) fate {
+	switch {
+	case code >= 500, policy.IsPublic(client):
+		return bounces
+	case isShadow:
+		return mayBounce
+	}
+	return waits
+}
+
 // A question is about a domain's MX records or, if it has a client, about the domain's SPF record.
 type question struct {
 	domain string
 	client netip.Addr
 }
 
-// An entry is a domain or a client whose mail was deferred.
+// An entry is a domain or a client whose mail had no route.
 type entry struct {
 	question
 	kind    *kind
 	network netip.Prefix // of the first client
 	to      string       // the domain of the last recipient
+	fate    fate         // the highest of all attempts
 	seen    time.Time    // the last attempt
 }
 
@@ -81,7 +106,7 @@ func findCommonest(all []entry) (found int) {
 }
 
 // describe returns the problem of an entry. clientIP is privacy.client_ip.
-func (e entry) describe(clientIP string) problem.Problem {
+func (e entry) describe(clientIP string, isShadow bool) problem.Problem {
 	name := "hidden by privacy.client_ip"
 	switch {
 	case e.kind == ownDomain:
@@ -91,5 +116,9 @@ func (e entry) describe(clientIP string) problem.Problem {
 	case clientIP == "net":
 		name = e.network.String()
 	}
-	return problem.Problem{Code: problem.MailUnrouted, Subject: e.kind.subject + " " + name, What: e.kind.what + ": " + name, Remedy: e.kind.remedy}
+	if isShadow {
+		e.fate = waits
+	}
+	what := e.kind.what + ": " + name + " (" + fateTexts[e.fate] + ")"
+	return problem.Problem{Code: problem.MailUnrouted, Subject: e.kind.subject + " " + name, What: what, Remedy: e.kind.remedy}
 }

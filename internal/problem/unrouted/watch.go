@@ -1,4 +1,4 @@
-// Package unrouted finds the site's own mail among that which shadow mode defers for want of a route.
+// Package unrouted finds the site's own mail among that which is refused for want of a route.
 //
 // Most such mail is strangers' attempts to relay. So a Watch keeps only domains whose MX records lead here, and clients
 // that are local or in the site's SPF record. It asks the DNS in the background, slowly. It decides nothing about mail.
@@ -60,19 +60,24 @@ func New(site Site) *Watch {
 
 // Record learns from a transaction that has ended. It does not wait.
 func (w *Watch) Record(r *stream.Record) {
+	if r.Direction != policy.Incoming {
+		return
+	}
 	for i := range r.Recipients {
 		to := &r.Recipients[i]
-		if to.Code/100 != 4 || cmp.Or(to.Verdict, r.Verdict) != stream.Rejected {
+		if cmp.Or(to.Verdict, r.Verdict) != stream.Rejected || cmp.Or(to.Rule, r.Rule) != "smtp.relay" {
 			continue
 		}
+		p := w.site.Policy()
 		domain, err := policy.NormalDomain(to.To.Domain())
-		if err != nil {
+		if err != nil || p.Route(domain) != nil { // the rule also refuses addresses such as a%b@ours
 			continue
 		}
 		client := r.Peer.Addr().Unmap().WithZone("")
 		e := entry{kind: localClient, question: question{client: client}, to: domain, network: networkOf(client), seen: r.Time}
+		e.fate = fateOf(to.Code, client, p.Shadow(nil, nil))
 		if policy.IsPublic(client) {
-			e.kind, e.domain = listedClient, chooseSPFDomain(w.site.Policy(), r.From.Domain())
+			e.kind, e.domain = listedClient, chooseSPFDomain(p, r.From.Domain())
 		}
 		w.note(e)
 		e.kind, e.question = ownDomain, question{domain: domain}
@@ -96,7 +101,8 @@ func (w *Watch) note(e entry) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if i := slices.IndexFunc(w.entries, e.isSame); i >= 0 {
-		w.entries[i].seen, w.entries[i].to = e.seen, e.to
+		old := &w.entries[i]
+		old.seen, old.to, old.fate = e.seen, e.to, max(old.fate, e.fate)
 		return
 	}
 	if e.kind == localClient {
@@ -159,18 +165,16 @@ func (w *Watch) lookUp(ctx context.Context, e entry) {
 	}
 }
 
-// ListProblems returns a problem for each entry while shadow mode is on, the commonest last. clientIP is privacy.client_ip.
+// ListProblems returns a problem for each entry, the commonest last. clientIP is privacy.client_ip.
 func (w *Watch) ListProblems(clientIP string, now time.Time) (all []problem.Problem) {
-	if !w.site.Policy().Shadow(nil, nil) {
-		return nil
-	}
+	isShadow := w.site.Policy().Shadow(nil, nil)
 	w.mu.Lock()
 	w.dropEnded(now)
 	left := slices.Clone(w.entries)
 	w.mu.Unlock()
 	for len(left) > 0 {
 		i := findCommonest(left)
-		all = slices.Insert(all, 0, left[i].describe(clientIP))
+		all = slices.Insert(all, 0, left[i].describe(clientIP, isShadow))
 		left = slices.Delete(left, i, i+1)
 	}
 	return all

@@ -33,22 +33,26 @@ func (s *testSite) CheckSPF(_ context.Context, domain string, client netip.Addr)
 	return domain == "y.test" && (client.Is6() || client.String() == "192.0.2.7"), client.Is6()
 }
 
-func newSite(t *testing.T) *testSite {
+func newSite(t *testing.T) *testSite { return &testSite{policy: newPolicy(t, false)} }
+
+func newPolicy(t *testing.T, isShadow bool, more ...string) *policy.Snapshot {
 	p, err := policy.New(policy.Settings{
-		Level:  policy.Level{Shadow: true},
-		Routes: []policy.Route{{Domains: []string{"y.test"}, Servers: []policy.Server{{Address: "127.0.0.1:9"}}}},
+		Level:  policy.Level{Shadow: isShadow},
+		Routes: []policy.Route{{Domains: append([]string{"y.test"}, more...), Servers: []policy.Server{{Address: "127.0.0.1:9"}}}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &testSite{policy: p}
+	return p
 }
 
-func attempt(w *Watch, client, domain string) {
-	w.Record(&stream.Record{
+func attempt(w *Watch, client, domain string) { w.Record(refusal(client, domain, 550)) }
+
+func refusal(client, domain string, code int) *stream.Record {
+	return &stream.Record{
 		Time: time.Now(), Peer: netip.AddrPortFrom(netip.MustParseAddr(client), 1), From: wire.PathOf("root", "localhost"), Verdict: stream.Rejected,
-		Recipients: []stream.RecordRecipient{{To: wire.PathOf("a", domain), Code: 451}},
-	})
+		Recipients: []stream.RecordRecipient{{To: wire.PathOf("a", domain), Code: code}}, Rule: "smtp.relay",
+	}
 }
 
 func lookUpAll(w *Watch) {
@@ -67,7 +71,7 @@ func listNames(clientIP string, now time.Time, pods ...*Watch) (names []string) 
 		}
 	}
 	for _, p := range problem.Present(problem.Merge(all), now) {
-		_, list, _ := strings.Cut(p.What, ": ")
+		_, list, _ := strings.Cut(strings.ReplaceAll(p.What, " (mail bounces)", ""), ": ")
 		names = append(names, strings.Split(list, ", ")...)
 	}
 	return names
@@ -147,5 +151,44 @@ func TestClientsArePrivateAndEnd(t *testing.T) {
 	}
 	if got := listNames("full", time.Now().Add(life), w); got != nil {
 		t.Errorf("%v have not ended", got)
+	}
+}
+
+func TestFateFollowsRepliesAndMode(t *testing.T) {
+	site := newSite(t)
+	w := New(site)
+	for _, c := range []struct {
+		isShadow bool
+		replies  []int  // to the three clients below
+		want     string // "mail bounces" is left out
+	}{
+		{true, []int{451, 451, 451}, "[10.0.0.5 (mail waits) 10.0.0.6 (mail waits) here.test (mail waits)]"},
+		{false, nil, "[10.0.0.5 (mail may bounce now) 10.0.0.6 (mail may bounce now) here.test]"},
+		{false, []int{451, 550}, "[10.0.0.5 (mail waits) 10.0.0.6 here.test]"},
+		{true, nil, "[10.0.0.5 (mail waits) 10.0.0.6 (mail waits) here.test (mail waits)]"},
+	} {
+		site.policy = newPolicy(t, c.isShadow)
+		for i, code := range c.replies {
+			w.Record(refusal([]string{"10.0.0.5", "10.0.0.6", "11.0.0.1"}[i], "here.test", code))
+			lookUpAll(w)
+		}
+		if got := fmt.Sprint(listNames("full", time.Now(), w)); got != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestOtherRefusalsNameNobody(t *testing.T) {
+	for name, change := range map[string]func(*stream.Record){
+		"our own mail":   func(r *stream.Record) { r.Direction = policy.OwnMail },
+		"outgoing mail":  func(r *stream.Record) { r.Direction = policy.Outgoing },
+		"another rule":   func(r *stream.Record) { r.Rule = "smtp.syntax" },
+		"a percent sign": func(r *stream.Record) { r.Recipients[0].To = wire.PathOf("a%far.test", "y.test") },
+	} {
+		w, r := New(newSite(t)), refusal("127.0.0.1", "here.test", 550)
+		change(r)
+		if w.Record(r); len(w.entries)+len(w.queue) > 0 {
+			t.Errorf("%s is noted", name)
+		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"sluice/internal/problem/unrouted"
 )
 
-// watchUnrouted names the site's own domains and clients whose mail would bounce once protection is on.
+// watchUnrouted names the site's own domains and clients whose mail has no route.
 func watchUnrouted(here *site.Site) (*unrouted.Watch, service) {
 	w := unrouted.New(here)
 	return w, service{

@@ -10,7 +10,7 @@ import (
 	"sluice/internal/testkit/smtptest"
 )
 
-func TestUnroutedMailWaitsInShadowMode(t *testing.T) {
+func TestUnroutedMailIsNamedInBothModes(t *testing.T) {
 	h := startShadowHost(t, "")
 	h.publishForwardingZone("new.test. IN MX 10 mx.school.test.")
 	want := func(reply string, isNamed bool) {
@@ -29,6 +29,9 @@ func TestUnroutedMailWaitsInShadowMode(t *testing.T) {
 	}
 	h.ops.want(http.StatusOK, `POST /protection {"on":true}`)
 	want("RCPT 550 5.7.1 Relay denied", false)
+	if s := h.status.summarise(t.Context()); !strings.Contains(fmt.Sprint(s.Problems), "new.test (mail bounces)") {
+		t.Errorf("%+v", s)
+	}
 	h.ops.want(http.StatusOK, `POST /protection {"on":false}`)
 	want("RCPT 451 4.7.1 Relay denied", true)
 	h.rewrite("[all.test]", "[all.test, new.test]")
