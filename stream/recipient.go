@@ -167,7 +167,9 @@ func (tx *transaction) ask(a *ask, asks []ask, arg []byte) {
 	}
 	*a = ask{given: rcpt.To, recipient: recipient{Rcpt: rcpt}, same: -1}
 	if err != nil {
-		a.reply = wire.ReplyForParse(err)
+		if a.reply = wire.ReplyForParse(err); a.reply == wire.ReplyRelayDenied && tx.session.isLocalAtSharedPort() {
+			a.reply = wire.ReplyRelayDeniedSoft
+		}
 		return
 	}
 	if tx.session.source.place(tx, a); a.reply.Code != 0 {

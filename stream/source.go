@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/mail/ipaddr"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -64,9 +65,16 @@ func (stranger) place(tx *transaction, a *ask) {
 	a.personal = p.Personal(mailbox(a.given), mailbox(tx.mail.From), tx.session.info.Peer.Addr())
 	a.reply = tx.findRoute(a)
 	// The server may have taken such mail before we stood in front of it. An incomplete policy has its own reply (unsure.go).
-	if a.reply == wire.ReplyRelayDenied && tx.session.isPublic() && p.Shadow(nil, nil) && !p.Incomplete() {
+	if a.reply == wire.ReplyRelayDenied && tx.session.isPublic() && !p.Incomplete() && (p.Shadow(nil, nil) || tx.session.isLocalAtSharedPort()) {
 		a.reply = wire.ReplyRelayDeniedSoft
 	}
+}
+
+// isLocalAtSharedPort reports whether a loopback or private client has come to a port that we share with the mail server.
+// It probably wants that server, whose addresses lead to us while it is stopped.
+func (s *session) isLocalAtSharedPort() bool {
+	socket, is := s.listen.Listener.(interface{ SharesPort() bool })
+	return is && socket.SharesPort() && ipaddr.IsPrivate(s.info.Peer.Addr())
 }
 
 func (stranger) offer(tx *transaction, asks []ask, _ *rcptGroup) {

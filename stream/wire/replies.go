@@ -129,7 +129,7 @@ var (
 	ReplyNoMailboxSoft = own(450, "4.1.1", "No such mailbox here",
 		"with `recipients: listed` and `soft`: the address is not in its tenant's [list of mailboxes](../mailboxes.md)", "add the mailbox to the list, or to the directory")
 	ReplyRelayDeniedSoft = own(451, "4.7.1", "Relay denied, try again later",
-		"the top level is in shadow mode, and no route is for the recipient's domain. It is logged and counted like `550 5.7.1 Relay denied`, which it becomes once protection is on",
+		"no route is for the recipient's domain, and the top level is in shadow mode. With protection on, only loopback and private clients get it, where [Sluice shares port 25 with Postfix](setup.md#port-25-on-loopback). It is logged and counted like `550 5.7.1 Relay denied`",
 		"the status names [the domains and clients that seem to be yours](../monitoring.md#mail-without-a-route)")
 	ReplyIncomplete = own(451, "4.3.5", "Settings are not complete yet, try again later",
 		"Sluice or the recipient's server would have rejected or discarded the message, but this pod lacks the changes that people have made, such as aliases, servers and allow lists: no store and no other pod has answered since it started. Or it could not read a list, a report or the sender's past that might have prevented the rejection",
