@@ -67,7 +67,7 @@ func liveWithRecommendations(t *testing.T) {
 	// At a terminal. Enter is no answer about the store, and takes Dovecot.
 	out := w.answer("script -qec '"+w.manual.plan+"' /dev/null", "ann@example.test\n\nmail\nyes\nno\nyes\nyes\nyes\n\n")
 	t.Log(out)
-	w.want(out, "/etc/dovecot/sluice/junk.sieve")
+	w.want(out, "Dovecot will put tagged spam into Junk")
 	w.want(strings.ReplaceAll(out, "'", ""), strings.Split(strings.ReplaceAll(w.manual.move, "'", ""), "\n")...)
 	w.wantRefusal(w.manual.apply, "Port 25 still belongs to Postfix", "postconf -Me")
 	w.run(w.manual.move)
@@ -76,6 +76,7 @@ func liveWithRecommendations(t *testing.T) {
 	out = w.run(w.manual.apply)
 	t.Log(out)
 	report := w.run("cat /etc/sluice/setup.txt")
+	w.want(report, "/etc/dovecot/sluice/junk.sieve")
 	w.want(report, strings.Split(w.manual.protect+w.manual.back, "\n")...)
 	w.want(out, strings.Split(regexp.MustCompile(`.* \|\| `).ReplaceAllString(w.manual.relay, ""), "\n")...) // setup knows the condition
 	const button = "Switch protection on"

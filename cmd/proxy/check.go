@@ -13,6 +13,7 @@ import (
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
+	"sluice/internal/cluster/hostaddr"
 	"sluice/internal/filter/llm"
 	"sluice/internal/problem/notice"
 	"sluice/internal/store/storewatch"
@@ -142,7 +143,7 @@ func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 		r := model.Check(a.ctx)
 		show(r, r.Works)
 	}
-	for _, w := range l.CheckExchangers(a.ctx, resolver) {
+	for _, w := range l.CheckExchangers(a.ctx, resolver, hostaddr.IsLocal) {
 		show(w, w.Works)
 	}
 	for _, r := range l.CheckTLSPolicies(a.ctx, resolver) {

@@ -103,7 +103,7 @@ func (c *Addition) draft(ctx context.Context, out io.Writer) (old, next string, 
 		return "", "", err
 	}
 	items, err := c.findItems(ctx, before)
-	p.printNotes(out)
+	printNotes(out, append(p.changes, p.notes...))
 	for i := 0; i < len(items) && err == nil; i++ {
 		fmt.Fprintf(out, "To add under %s: %s\n", strings.TrimSuffix(items[i].section+"."+items[i].key, "."), items[i].value)
 		next, err = appendItem(next, items[i])

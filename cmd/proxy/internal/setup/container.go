@@ -73,9 +73,7 @@ func PrepareContainer(ctx context.Context, h *Host, environ []string, retry <-ch
 	if retry == nil && err == nil {
 		err = p.checkContainer(ctx, environ)
 	}
-	for _, note := range p.notes {
-		fmt.Fprintln(out, "Note:", note)
-	}
+	printNotes(out, append(p.changes, p.notes...))
 	return model, err
 }
 

@@ -256,12 +256,14 @@ func (d *dovecot) print(out io.Writer) {
 	for _, f := range d.listFiles() {
 		fmt.Fprint(out, formatCommands(f.name))
 	}
+	d.printDelivery(out)
+}
+
+func (d *dovecot) printDelivery(out io.Writer) {
 	if d.takesLocal {
 		fmt.Fprintln(out, "Postfix gets mailbox_command_maps, so that Dovecot delivers to system users, into the same Maildirs.")
 	}
-	for _, note := range d.notes {
-		fmt.Fprintf(out, "Note: %s\n", note)
-	}
+	printNotes(out, d.notes)
 }
 
 func (d *dovecot) install(ctx context.Context) error {

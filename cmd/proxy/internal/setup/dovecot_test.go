@@ -42,11 +42,11 @@ func TestDovecotIsAddedOnlyIfWanted(t *testing.T) {
 			h.installDovecot("")
 			h.HasTerminal, c.answers.Domains, c.answers.Server = c.hasTerminal, []string{"y.test"}, h.server
 			plan := h.mustSetup(c.answers, false, typed)
-			if strings.Contains(plan, dovecotInclude) != c.want || strings.Contains(plan, "--dovecot=yes") == c.want || h.has(dovecotFolder) {
+			if strings.Contains(plan, "Dovecot will put") != c.want || strings.Contains(plan, "--dovecot=yes") == c.want || h.has(dovecotFolder) {
 				t.Error(plan)
 			}
 			if out := h.mustSetup(Answers{}, true, ""); h.has(dovecotInclude) != c.want || strings.Contains(h.readReport(), formatCommands(removeDovecot)) != c.want ||
-				strings.Contains(out, "Dovecot now puts") != c.want {
+				strings.Contains(out, "Dovecot now puts") != c.want || strings.Contains(h.readReport(), dovecotInclude) != c.want {
 				t.Error(out)
 			}
 			if err := RemoveDovecot(t.Context(), &h.Host, io.Discard); err != nil {

@@ -159,7 +159,7 @@ func (p *Plan) checkClamdLimit(largest int64) {
 		return
 	}
 	if draft, err := loadDraft(""); err == nil && limit<<20 < cmp.Or(largest, int64(draft.Limits.MaxMessage)) {
-		p.notef("Messages above %d MiB are rejected, as clamd takes no more. To lift that, raise clamd's limits and the engine's max_size. "+
+		p.changef("Messages above %d MiB are rejected, as clamd takes no more. To lift that, raise clamd's limits and the engine's max_size. "+
 			"Sluice's clamd.conf takes 100 MiB: see %s/scanners.md#clamav", limit, manual.Folder)
 	}
 }
@@ -196,7 +196,7 @@ func (p *Plan) formatConfig() ([]byte, error) {
 	err = t.Execute(&out, map[string]any{
 		"A": a, "Line": a.formatConfigLine(), "Manual": manual.Folder, "Hostname": p.hostname, "Domains": slices.Concat(p.domains, p.subdomains), "Server": p.server,
 		"Size": min(p.server.Size, largestMessage), "Certificate": certificate, "Relay": p.relay, "IsBehind": p.isBehind,
-		"IsMicrosoft": p.server.isMicrosoft(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
+		"IsMicrosoft": p.server.isMicrosoft(), "HasMilter": p.hasMilter(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
 		"Engines": p.formatEngines(), "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(), "Aliases": p.listAliases(),
 		"IsContainer": p.isContainer, "ContainerMark": containerMark, "Listen": p.chooseMailAddress(), "RequiresTLS": p.requiresTLS, "Sources": p.listSourceAddresses(),
 		"State": stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,

@@ -94,7 +94,7 @@ func (p *postfix) hasPublicPort() bool { return slices.ContainsFunc(p.listPublic
 func (p *postfix) hasLoopbackPort(address string) bool {
 	return slices.ContainsFunc(p.services, func(s service) bool {
 		host, _ := s.splitAddress()
-		return s.hasPort(25) && p.isEnabled(s) && (host == address || host == "localhost")
+		return s.hasPort(25) && p.isEnabled(s) && (host == address || host == "localhost" && (address == "127.0.0.1" || address == "::1"))
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -31,6 +32,13 @@ func TestPlanSaysWhatChanges(t *testing.T) {
 		"a pattern":              {"relay_domains = .a.test b.test", "", "b.test, .a.test\n", ".b.test"},
 		"own loopback service":   {"", "localhost:smtp inet n - y - - smtpd", "disable=smtp/inet'", loopbackMark},
 		"a second address":       {"", "192.0.2.9:25 inet n - y - - smtpd -o smtpd_milters=m", "no longer apply: smtpd -o smtpd_milters=m", "postconf"},
+		"one address is closed":  {"inet_interfaces = 10.0.0.1, localhost", "", "only at 10.0.0.1, localhost", "--force"},
+		"no address is closed":   {"inet_interfaces = 192.0.2.1", "", "To go on", "will open"},
+		"all addresses":          {"inet_interfaces = all", "", "To go on", "will open"},
+		"several instances":      {"multi_instance_directories = /etc/postfix-in", "", "postmulti", "--force"},
+		"the same, refused":      {"multi_instance_directories = /etc/postfix-in\ninet_protocols = ipv6", "", "postmulti", "postconf"},
+		"a milter":               {"smtpd_milters = inet:m:1", "", "looks like any other", "[SPAM]"},
+		"none at port 25":        {"smtpd_milters = inet:m:1\nsmtp/inet/smtpd_milters =", "", "[SPAM]", "milter"},
 		"few processes":          {"default_process_limit = 5", "", "10025 inet n - y - 100 smtpd", ":25 inet n - y - 100"},
 		"only IPv6":              {"inet_protocols = ipv6", "", "would not start", "postconf"},
 		"only IPv4":              {"inet_protocols = ipv4", "", "only by IPv4", "[::1]"},
@@ -44,6 +52,63 @@ func TestPlanSaysWhatChanges(t *testing.T) {
 			out += fmt.Sprint(err)
 			if wantWords(t, out, c.want); strings.Contains(out, c.never) {
 				t.Errorf("%q is in:\n%s", c.never, out)
+			}
+		})
+	}
+}
+
+func TestPlanEndsWithTheChanges(t *testing.T) {
+	h := newHost(t)
+	h.installPostfix("")
+	zone := []string{"y.test. 60 IN MX 10 mx.y.test.", "mx.y.test. 60 IN A 192.0.2.1", "other.test. 60 IN MX 10 alias.y.test.", "alias.y.test. 60 IN A 192.0.2.1",
+		"other.test. 60 IN MX 20 backup.test.", "backup.test. 60 IN A 203.0.113.25"}
+	h.names.Set(t, zone...)
+	a := Answers{Domains: []string{"y.test"}}
+	_, end, _ := strings.Cut(h.mustSetup(a, false, ""), "What will change for mail:")
+	changes, _, hasCommands := strings.Cut(end, "Postfix has to leave")
+	if wantWords(t, changes, "another MX: backup.test [203.0.113.25].", "cannot be listed", "keep localhost:25"); !hasCommands || strings.Contains(end, "Note:") {
+		t.Error(end)
+	}
+	line := strings.Replace(regexp.MustCompile(`auth: .*`).FindString(changes), "ADDRESS", "203.0.113.25", 1)
+	if l, err := loadDraft(line); err != nil || !strings.Contains(fmt.Sprint(l.Auth.Exempt), "203.0.113.25/32 10.0.0.0/8") {
+		t.Errorf("%s: %v", line, err)
+	}
+
+	h.names.Set(t, append(zone, `_mta-sts.other.test. 60 IN TXT "v=STSv1; id=1"`)...)
+	_, err := h.setup(a, false, "")
+	wantWords(t, fmt.Sprint(err), "other.test has an MTA-STS policy", "--force")
+}
+
+func TestMilterGetsNoChangedSubject(t *testing.T) {
+	h := newHost(t)
+	h.movePostfix(h.server)
+	h.outputs["postconf -Px"] = "smtp/inet/smtpd_milters = inet:m:1"
+	h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
+	wantWords(t, h.snapshot()[ConfigFile], `subject_mark: ""`)
+	wantWords(t, h.readReport(), "looks like any other", "sluice dovecot add")
+}
+
+// A host that has moved without that address, as by the commands of 0.9.0, starts all the same and never gets it.
+func TestPostfixKeepsTheAddressOfTheHostsName(t *testing.T) {
+	const own = "127.0.1.1:25"
+	for _, kept := range []string{"127.0.0.1:25 [::1]:25", "127.0.0.1:25 [::1]:25 " + own} {
+		t.Run(fmt.Sprint(strings.Contains(kept, own)), func(t *testing.T) {
+			h := newHost(t)
+			h.Name = "box"
+			h.write("/etc/hosts", "127.0.0.1 localhost box\n127.0.1.1\tbox.lan Box\n127.0.0.2 box\n127.0.3.1 ads # box\n#127.0.4.1 box\n127.x box\n")
+			h.installPostfix("")
+			wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "keep localhost:25 and "+own+",", own+"/inet=")
+			h.movePostfix(h.server)
+			for address := range strings.FieldsSeq(kept) {
+				h.outputs["postconf -M"] += address + " inet n - y - - smtpd -o " + loopbackMark + "\n"
+			}
+			h.mustSetup(Answers{}, true, "")
+			h.installPostfix("") // a mail stack has restored its files
+			_, err := h.setup(Answers{}, true, "")
+			for _, text := range []string{h.readReport(), fmt.Sprint(err)} {
+				if strings.Contains(text, own) != strings.Contains(kept, own) {
+					t.Error(text)
+				}
 			}
 		})
 	}
@@ -115,7 +180,7 @@ func TestPortIsSharedOnlyWithPostfixThatCan(t *testing.T) {
 			h.installPostfix("")
 			h.outputs[askVersion] = version + "\n"
 			out := h.mustSetup(Answers{Domains: []string{"y.test"}}, false, "")
-			for words, want := range map[string]bool{loopbackMark: shares, socketDropInFile: shares, "have to use 127.0.0.1:10025": !shares} {
+			for words, want := range map[string]bool{loopbackMark: shares, "keep localhost:25": shares, "have to use 127.0.0.1:10025": !shares} {
 				if strings.Contains(out, words) != want {
 					t.Errorf("want %q: %v, in:\n%s", words, want, out)
 				}

@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/dns"
@@ -53,9 +55,12 @@ type Plan struct {
 	mailFolder  string   // that was found; it may be a pattern
 	groups      []uint32 // that the service needs for other programs' files
 
-	isWritten bool     // by an earlier run with the same answers
-	move      []string // commands that Postfix needs before Apply
-	notes     []string
+	namedLoopbacks []string // the addresses of the host's own name at which Postfix keeps port 25
+
+	isWritten bool            // by an earlier run with the same answers
+	move      []string        // commands that Postfix needs before Apply
+	changes   []string        // what will be different for mail
+	notes     []string        // suggestions and lesser findings
 	printed   strings.Builder // what is on the screen before the outcome
 	problems  []string        // each with its remedy; Apply does nothing while there is one
 	risks     []string        // likewise, but for Force
@@ -107,15 +112,22 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	p.checkDovecot(ctx)
 	p.checkLLM()
 	p.checkCertbot()
-	p.checkPromises(ctx)
 	p.checkAccess()
 	p.checkFiles()
 	p.checkPorts(ctx)
+	p.checkInstances()
+	p.checkExchangers(ctx)
+	p.checkPromises(ctx)
+	p.checkMilter()
 	return p, nil
 }
 
 func (p *Plan) notef(format string, args ...any) {
 	p.notes = append(p.notes, fmt.Sprintf(format, args...))
+}
+
+func (p *Plan) changef(format string, args ...any) {
+	p.changes = append(p.changes, fmt.Sprintf(format, args...))
 }
 
 func (p *Plan) failf(format string, args ...any) {
@@ -281,9 +293,9 @@ func (p *Plan) planServer(ctx context.Context, address string) {
 	case p.server.TLS == "":
 		p.server.TLS = "may"
 	case p.server.TLS == "pin" && p.isContainer:
-		p.notef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you restart this container.", address)
+		p.changef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you restart this container.", address)
 	case p.server.TLS == "pin":
-		p.notef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you change pins. "+
+		p.changef("No known CA vouches for the certificate of %s, so its key is pinned. When that key changes, mail waits until you change pins. "+
 			"If your own CA has signed it, add that to this host's CAs before --apply. Afterwards, also replace the route's pins by \"tls: verify\".", address)
 	case p.server.TLSName != "":
 		p.notef("The certificate of %s is from a known CA, for %s. Sluice will require that name; make sure that it is your server's.", address, p.server.TLSName)
@@ -293,9 +305,9 @@ func (p *Plan) planServer(ctx context.Context, address string) {
 	case p.server.needsHeader():
 		p.notef("%s believes any address that a PROXY header names. Let only this host reach that port.", address)
 	case p.server.admission() != "":
-		p.notef("%s", p.server.admission())
+		p.changef("%s", p.server.admission())
 	case p.server.Identity == noIdentity:
-		p.notef("%s %s. Let it accept XCLIENT or the PROXY protocol from this host. %s", address, anonymousCost, anonymousRemedy)
+		p.changef("%s %s. Let it accept XCLIENT or the PROXY protocol from this host. %s", address, anonymousCost, anonymousRemedy)
 	}
 }
 
@@ -365,17 +377,34 @@ func probeEngine(ctx context.Context, kind, address string) error {
 // checkPromises looks for records by which senders would refuse a new key. Apply checks these in full, but by then the
 // mail server has left its port, and a certificate from ACME is not there yet.
 func (p *Plan) checkPromises(ctx context.Context) {
-	if !p.isMX || p.isWritten || p.answers.TLSCert != "" {
+	if p.isWritten || p.answers.TLSCert != "" {
 		return
 	}
 	const remedy = "Name the certificate that senders expect with --tls-cert FILE --tls-key FILE."
-	if records, authentic, _ := p.resolver.LookupTLSA(ctx, p.hostname, 25); authentic && len(records) > 0 && !p.host.has(tlsKey) {
+	if records, authentic, _ := p.resolver.LookupTLSA(ctx, p.hostname, 25); p.isMX && authentic && len(records) > 0 && !p.host.has(tlsKey) {
 		p.failf("%s has a TLSA record, so senders that check it would reject a new key. %s", p.hostname, remedy)
 	}
-	for _, domain := range p.answers.Domains {
-		if p.mayBreakPolicy(ctx, domain) {
-			p.failf("%s has an MTA-STS policy, so senders may reject a self-signed certificate. %s Or use --acme=yes.", domain, remedy)
+	breaks := make([]bool, len(p.domains))
+	var asking errgroup.Group
+	asking.SetLimit(16)
+	for i, domain := range p.domains {
+		asking.Go(func() error {
+			breaks[i] = p.mayBreakPolicy(ctx, domain)
+			return nil
+		})
+	}
+	_ = asking.Wait() // none fails
+	for i, domain := range p.domains {
+		say := p.changef
+		switch {
+		case !breaks[i]:
+			continue
+		case p.isMX && slices.Contains(p.answers.Domains, domain):
+			say = p.failf
+		case p.isMX && len(p.move) > 0: // Postfix may list a domain whose mail goes elsewhere
+			say = p.riskf
 		}
+		say("%s has an MTA-STS policy, so senders may reject a self-signed certificate. %s Or use --acme=yes.", domain, remedy)
 	}
 }
 

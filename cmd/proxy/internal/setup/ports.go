@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -51,13 +52,16 @@ func (p *Plan) checkPorts(ctx context.Context) {
 	}
 	if mustLeave || len(p.move) > 0 {
 		p.sharesPort = p.sharesPort || canShare && !p.isWritten // a host that is set up keeps its ports
-		p.move = append(p.move, p.postfix.listLeave(p.listKeptAddresses())...)
+		p.namedLoopbacks = p.findNamedLoopbacks()
+		p.move = append(p.move, p.postfix.listLeave(append(p.listKeptAddresses(), p.namedLoopbacks...))...)
+	} else { // Postfix may have moved without them, as by the tutorial's commands
+		p.namedLoopbacks = slices.DeleteFunc(p.findNamedLoopbacks(), func(address string) bool { return !p.postfix.hasLoopbackPort(address) })
 	}
 	if p.isBehind || len(p.move) > 0 || p.hasPostfixLeft() {
-		p.notef("%s", p.describeLocalMail())
+		p.changef("%s", p.describeLocalMail())
 	}
 	if p.chooseMailAddress() != ":25" && !p.isWritten {
-		p.notef("Sluice takes mail only by IPv4, as the Postfix of this host has no IPv6 (inet_protocols).")
+		p.changef("Sluice takes mail only by IPv4, as the Postfix of this host has no IPv6 (inet_protocols).")
 	}
 }
 
@@ -69,7 +73,8 @@ func (p *Plan) hasPostfixLeft() bool {
 // describeLocalMail says what becomes of the programs that send through Postfix at localhost:25.
 func (p *Plan) describeLocalMail() string {
 	if p.sharesPort {
-		return "Programs on this host keep localhost:25, where Postfix still answers. Their mail is not filtered, nor is mail that fetchmail or a tunnel brings there. Sluice answers at 127.0.0.2."
+		return "Programs on this host keep " + strings.Join(append([]string{"localhost"}, p.namedLoopbacks...), ":25 and ") + ":25, where Postfix still answers. " +
+			"Their mail is not filtered, nor is mail that fetchmail or a tunnel brings there. Sluice answers at 127.0.0.2 and the host's other addresses, and does not relay."
 	}
 	reason, instead := "", "the sendmail command"
 	if !p.postfix.canSharePort() {
@@ -92,6 +97,29 @@ func (p *Plan) listKeptAddresses() []string {
 	return []string{"127.0.0.1", "::1"}
 }
 
+// findNamedLoopbacks returns the further addresses that Postfix should keep, as /etc/hosts gives them to the host's own name.
+// Debian uses 127.0.1.1. A host that is set up keeps those that its drop-in names, and 127.0.0.2 is always Sluice's.
+func (p *Plan) findNamedLoopbacks() (found []string) {
+	if !p.sharesPort || p.postfix == nil {
+		return nil
+	}
+	hosts, _ := os.ReadFile(p.host.path("/etc/hosts"))      // then there are none
+	dropIn, _ := os.ReadFile(p.host.path(socketDropInFile)) // likewise
+	isOwnName := func(name string) bool {
+		return strings.EqualFold(name, p.host.Name) || strings.EqualFold(name, p.hostname)
+	}
+	for _, m := range loopbackLine.FindAllStringSubmatch(string(hosts), -1) {
+		address, names := m[1], strings.Fields(m[2])
+		isFurther := isLoopback(address) && address != "127.0.0.1" && address != "127.0.0.2"
+		if isFurther && slices.ContainsFunc(names, isOwnName) && (!p.isWritten || strings.Contains(string(dropIn), address+":25")) {
+			found = appendNew(found, address)
+		}
+	}
+	return found
+}
+
+var loopbackLine = regexp.MustCompile(`(?m)^[ \t]*(127\.\S+)([^#\n]*)`)
+
 // chooseMailAddress returns where Sluice takes mail. It does without IPv6 if Postfix does, or a program that tries
 // "localhost" at ::1 first would reach Sluice.
 func (p *Plan) chooseMailAddress() string {
@@ -107,6 +135,9 @@ func (p *Plan) formatSocketDropIn() ([]byte, error) {
 	text := "# Written by \"sluice setup\". Postfix keeps port 25 on loopback.\n[Socket]\nReusePort=yes\n"
 	if address := p.chooseMailAddress(); address != ":25" {
 		text += "# Postfix has no IPv6.\nListenStream=\nListenStream=" + address + "\n"
+	}
+	for _, address := range p.namedLoopbacks {
+		text += "# Postfix also keeps " + address + ":25, for the host's own name.\n"
 	}
 	return []byte(text), nil
 }

@@ -39,6 +39,9 @@ func (p *Plan) Propose(out io.Writer) error {
 	}
 	isRisky := p.weighRisks()
 	p.printFindings(out)
+	if len(p.changes) > 0 && (isRisky || len(p.problems) > 0) {
+		fmt.Fprintln(out, p.formatChanges())
+	}
 	if len(p.problems) > 0 {
 		_ = os.Remove(p.host.path(answersFile)) // else --apply would take an older plan for this one
 		return p.refuse(strings.Join(p.problems, "\n"))
@@ -47,24 +50,15 @@ func (p *Plan) Propose(out io.Writer) error {
 	if isRisky {
 		return p.refuse(p.formatRisks())
 	}
-	fmt.Fprint(out, "\nNothing was changed. --apply makes these files, and starts Sluice in shadow mode, where no verdict rejects mail:\n")
-	for _, f := range p.listFiles() {
-		switch {
-		case !p.host.has(f.name):
-			fmt.Fprint(out, formatCommands(f.name))
-		case f.name == ConfigFile:
-			fmt.Fprint(out, formatCommands(f.name+" (the packaged one is renamed)"))
-		default:
-			fmt.Fprint(out, formatCommands(f.name+" (exists, and stays as it is)"))
-		}
-	}
+	fmt.Fprintf(out, "\nNothing was changed. --apply overwrites no file, and lists those that it makes\nin %s.\n", reportFile)
 	if p.dovecot != nil {
-		p.dovecot.print(out)
-		fmt.Fprintln(out, `"sluice dovecot add --dry-run" prints their content.`)
+		fmt.Fprintln(out, "\nDovecot will put tagged spam into Junk, and report what users move there or\nback. \"sluice dovecot add --dry-run\" prints its files.")
+		p.dovecot.printDelivery(out)
 	}
 	if p.llm != nil && p.llm.isOn() {
 		fmt.Fprintf(out, "\n%s\nAfter the start, --apply tests it with %d made-up messages, and turns it on only if it passes.\n", p.llm.describe(), len(llmtrial.Examples()))
 	}
+	fmt.Fprint(out, p.formatChanges())
 	if p.Force {
 		next += " --force"
 	}
@@ -76,6 +70,11 @@ func (p *Plan) Propose(out io.Writer) error {
 	}
 	fmt.Fprintf(out, "\nTo go on, as root:\n%s", formatCommands(next))
 	return nil
+}
+
+func (p *Plan) formatChanges() string {
+	const shadow = "Sluice starts in shadow mode, where no verdict rejects mail."
+	return "\nWhat will change for mail:\n- " + strings.Join(append([]string{shadow}, p.changes...), "\n- ") + "\n"
 }
 
 func (p *Plan) formatMove() string {
@@ -128,6 +127,8 @@ func (p *Plan) printFindings(out io.Writer) {
 	tagged := "has [SPAM] before its subject"
 	if p.server.isMicrosoft() {
 		tagged = "goes to Junk, by a rule that --apply prints"
+	} else if p.hasMilter() {
+		tagged = "has X-Spam-Flag: YES, and its subject is unchanged"
 	}
 	learn, _ := p.FoldersToLearn()
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
@@ -154,11 +155,11 @@ func (p *Plan) printFindings(out io.Writer) {
 	fmt.Fprintf(w, "console\t%s, for %s\n", p.consoleURL(), a.Operator)
 	fmt.Fprintf(w, "time zone\t%s\n", cmp.Or(p.host.findZone(), "UTC"))
 	_ = w.Flush() // nobody could be told
-	p.printNotes(out)
+	printNotes(out, p.notes)
 }
 
-func (p *Plan) printNotes(out io.Writer) {
-	for _, note := range p.notes {
+func printNotes(out io.Writer, notes []string) {
+	for _, note := range notes {
 		fmt.Fprintf(out, "Note: %s\n", note)
 	}
 }

@@ -51,7 +51,7 @@ func (p *Plan) printOutcome(out io.Writer, o *outcome) {
 
 	var report strings.Builder
 	p.printFindings(&report)
-	report.WriteString(urgent + strings.Join(notes, ""))
+	report.WriteString(p.formatChanges() + urgent + strings.Join(notes, ""))
 	if len(o.made) > 0 {
 		fmt.Fprintf(&report, "\nThese files are new:\n%s", formatCommands(o.made...))
 	}
@@ -65,7 +65,7 @@ func (p *Plan) printOutcome(out io.Writer, o *outcome) {
 		head += "Dovecot now puts tagged spam into Junk, and reports what users move.\n"
 	}
 	var all []string
-	for _, note := range p.notes {
+	for _, note := range slices.Concat(p.changes, p.notes) {
 		if !strings.Contains(urgent, note) {
 			all = append(all, "Note: "+note+"\n")
 		}

@@ -49,9 +49,9 @@ func TestApplyFitsAScreenAndEndsWithTheLink(t *testing.T) {
 			if _, steps, _ := strings.Cut(out, "Three things to do next:"); rows > 23 || !regexp.MustCompile(`(?s)^\n1\. .*\n2\. .*\n3\. .*`+link+`\n$`).MatchString(steps) {
 				t.Errorf("%d lines", rows)
 			}
-			notes := regexp.MustCompile(`(?m)^Note: .*`).FindAllString(plan, -1)
+			notes := regexp.MustCompile(`(?m)^(Note:|-) .*`).FindAllString(plan, -1)
 			wantWords(t, h.readReport(), notes...)
-			if left := len(notes) - strings.Count(out, "Note: "); left > 0 {
+			if left := len(notes) - 1 - strings.Count(out, "Note: "); left > 0 { // the first line tells of shadow mode
 				wantWords(t, out, fmt.Sprintf("further notes (%d)", left))
 			}
 		})

@@ -24,7 +24,6 @@ var changedSettings = []struct {
 	{"smtpd_upstream_proxy_protocol", regexp.MustCompile(`haproxy`), true, behindBalancer},
 	{"postscreen_upstream_proxy_protocol", regexp.MustCompile(`haproxy`), true, behindBalancer},
 	{"inet_protocols", regexp.MustCompile(`^ipv6$`), true, "Without IPv4 it cannot listen at 127.0.0.1, and would not start. Set that to all."},
-	{"inet_interfaces", regexp.MustCompile(`^(loopback-only|localhost)$`), false, "Unlike it, Sluice will take mail from everywhere."},
 	{"smtpd_sasl_auth_enable", regexp.MustCompile(`(?i)yes`), false, "Sluice offers no login at port 25. Clients on other hosts that log in there have to use port 587."},
 	{"", regexp.MustCompile(`permit_tls_\w*clientcerts|check_ccert_access`), false, "Sluice cannot pass on a client's certificate. Clients that rely on theirs need another port."},
 	{"", regexp.MustCompile(`permit_mx_backup`), false, `Name the domains for which this host is a backup MX after "sluice setup". Mail for others waits in shadow mode, and is rejected after it.`},
@@ -43,7 +42,7 @@ func (p *Plan) surveyPostfix(ctx context.Context) {
 	pf := p.postfix
 	always, all := pf.readRestrictions(p.host)
 	for _, c := range changedSettings {
-		name, text, say := "", all, p.notef
+		name, text, say := "", all, p.changef
 		if c.setting != "" {
 			name = c.setting + " = "
 			text = cmp.Or(pf.settings[pf.findFront().key()+"/"+c.setting], pf.readIncoming(c.setting))
@@ -66,10 +65,11 @@ func (p *Plan) surveyPostfix(ctx context.Context) {
 		p.server.TLS = "may"
 	}
 	if len(pf.unlisted) > 0 {
-		p.notef("Postfix has a table in %s that cannot be listed. Mail for its other domains waits in shadow mode, and is rejected after it. "+
+		p.changef("Postfix has a table in %s that cannot be listed. Mail for its other domains waits in shadow mode, and is rejected after it. "+
 			"Name them after \"sluice setup\", or export the table as in %s/mail-servers/domains.md.", strings.Join(pf.unlisted, " and "), manual.Folder)
 	}
 	p.surveyServices()
+	p.surveyAddresses()
 	p.surveyNetworks()
 	p.surveyHeaderChecks(ctx)
 }
@@ -102,12 +102,25 @@ func (p *postfix) readRestrictions(h *Host) (always []string, all string) {
 func (p *Plan) surveyServices() {
 	front := p.postfix.findFront()
 	if front[programColumn] == "postscreen" {
-		p.notef("Mail no longer passes postscreen, so its DNS lists, access list and tests end now. Expect more spam until you switch protection on.")
+		p.changef("Mail no longer passes postscreen, so its DNS lists, access list and tests end now. Expect more spam until you switch protection on.")
 	}
 	for _, s := range p.postfix.listPublic() {
 		if !slices.Equal(s[programColumn:], front[programColumn:]) {
 			p.riskf("All mail would get the options that %s has in master.cf. Those of %s no longer apply: %s. Give both the same, or move one to another port.", front.key(), s.key(), strings.Join(s[programColumn:], " "))
 		}
+	}
+}
+
+// surveyAddresses says if Sluice opens port 25 at addresses where Postfix has it closed.
+func (p *Plan) surveyAddresses() {
+	var open []string
+	for _, s := range p.postfix.selectServices(func(s service) bool { return s.hasPort(25) && !slices.Contains(s, loopbackMark) }) {
+		host, _ := s.splitAddress()
+		open = appendNew(open, splitList(cmp.Or(host, p.postfix.settings["inet_interfaces"], "all"))...)
+	}
+	isOpen := func(host string) bool { return slices.Contains(open, host) || slices.Contains(open, "["+host+"]") }
+	if len(open) > 0 && !isOpen("all") && !isOpen("0.0.0.0") && slices.ContainsFunc(p.host.Addresses, func(a netip.Addr) bool { return !isOpen(a.String()) }) {
+		p.changef("Postfix has port 25 only at %s (inet_interfaces, master.cf). Sluice will open it at all addresses of this host. Use a firewall to keep the others closed.", strings.Join(open, ", "))
 	}
 }
 
@@ -128,7 +141,7 @@ func (p *Plan) surveyNetworks() {
 	host, _ := p.postfix.findFront().splitAddress() // its options may be safe only there
 	address := strings.TrimPrefix(net.JoinHostPort(host, fmt.Sprint(port)), ":")
 	command := p.postfix.findReceiver().formatCopy(address, "smtpd_client_restrictions=permit_mynetworks,reject")
-	p.notef("Postfix has %s in mynetworks. Sluice does not relay for these clients: such mail waits in shadow mode, and is rejected after it. "+
+	p.changef("Postfix has %s in mynetworks. Sluice does not relay for these clients: such mail waits in shadow mode, and waits or bounces after it. "+
 		"If they relay, or name recipients without a domain, first point them to a port of their own:\n%s", strings.Join(others, ", "), strings.TrimRight(formatCommands(command, "postfix reload"), "\n"))
 }
 
@@ -151,9 +164,37 @@ func (p *Plan) surveyHeaderChecks(ctx context.Context) {
 	if action != "" && action != findAction(fmt.Sprintf(received, p.postfix.settings["myhostname"], "Postfix")) {
 		p.riskf("Postfix's header_checks say %s to the Received field that Sluice adds to every message. Exempt fields with \"by %s (Sluice)\" there.", action, p.hostname)
 	}
-	for _, field := range []string{"X-Spam-Flag: YES", "X-Spam: Yes", "Subject: [SPAM] Minutes", "Authentication-Results: " + p.hostname + "; spf=pass"} {
+	fields := []string{"X-Spam-Flag: YES", "X-Spam: Yes", "Authentication-Results: " + p.hostname + "; spf=pass"}
+	if !p.hasMilter() {
+		fields = append(fields, "Subject: [SPAM] Minutes")
+	}
+	for _, field := range fields {
 		if action := findAction(field); action != "" {
-			p.notef("Postfix's header_checks say %s to %q. Sluice adds that to mail which should arrive, so change the check before you switch protection on.", action, field)
+			p.changef("Postfix's header_checks say %s to %q. Sluice adds that to mail which should arrive, so change the check before you switch protection on.", action, field)
 		}
+	}
+}
+
+// hasMilter reports whether the server is on this host, and Postfix has a milter at port 25.
+func (p *Plan) hasMilter() bool {
+	return p.postfix != nil && p.host.isOwn(p.server.Address) && p.postfix.readIncoming("smtpd_milters")+p.postfix.readIncoming("smtpd_milter_maps") != ""
+}
+
+func (p *Plan) checkMilter() {
+	if p.isWritten || !p.hasMilter() {
+		return
+	}
+	junk := `To get it into Junk, run "sluice dovecot add" after --apply, or file mail by its field "X-Spam-Flag: YES": see ` + dovecotGuide
+	if p.dovecot != nil && len(p.dovecot.notes) > 0 {
+		junk = "It gets into Junk only where Dovecot delivers it: see " + dovecotGuide + "#let-dovecot-deliver"
+	} else if p.dovecot != nil {
+		junk = "Dovecot will put it into Junk"
+	}
+	p.changef("Tagged spam looks like any other mail. Its subject gets no prefix, as Postfix's milter could reject it for the broken DKIM signature. %s.", junk)
+}
+
+func (p *Plan) checkInstances() {
+	if p.postfix != nil && p.postfix.settings["multi_instance_directories"] != "" {
+		p.changef("Postfix has several instances (postmulti). Setup reads and moves only the default one. If another has port 25, see %s/reference/setup.md#several-instances-of-postfix.", manual.Folder)
 	}
 }

@@ -1,14 +1,17 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"net/netip"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
+	"sluice/config"
 	"sluice/internal/mail/bounce"
 	"sluice/stream/upstream"
 	"sluice/stream/wire"
@@ -19,10 +22,10 @@ func (p *Plan) riskf(format string, args ...any) {
 	p.risks = append(p.risks, fmt.Sprintf(format, args...))
 }
 
-// weighRisks reports whether the risks stop the plan. With Force they become notes.
+// weighRisks reports whether the risks stop the plan. With Force they become changes.
 func (p *Plan) weighRisks() (stops bool) {
 	if p.Force {
-		p.notes, p.risks = append(p.risks, p.notes...), nil
+		p.changes, p.risks = append(p.risks, p.changes...), nil
 	}
 	return len(p.risks) > 0
 }
@@ -80,11 +83,32 @@ func (p *Plan) checkTakeover(ctx context.Context) {
 	}
 }
 
+// checkExchangers names the domains' other MX hosts, unless the MX records have yet to be replaced by this host's.
+func (p *Plan) checkExchangers(ctx context.Context) {
+	draft, err := loadDraft("")
+	if err != nil || p.isWritten || !p.isMX && !p.host.isOwn(p.server.Address) {
+		return
+	}
+	draft.Hostname, draft.Routes = config.HostName(p.hostname), []config.Route{{Domains: p.domains}}
+	isLocal := func(a netip.Addr) bool { return slices.Contains(p.host.Addresses, a) }
+	var hosts, exempt []string
+	for _, w := range draft.CheckExchangers(ctx, p.resolver, isLocal) {
+		hosts = appendNew(hosts, cmp.Or(w.Host, "perhaps one for which the DNS does not answer"))
+	}
+	for _, network := range draft.Auth.Exempt { // a list in the file replaces these
+		exempt = append(exempt, strconv.Quote(network.String()))
+	}
+	if len(hosts) > 0 {
+		p.changef("Your domains have another MX: %s. If it passes mail on to this host, as a backup MX does, honest mail is rejected as forged once protection is on. "+
+			"Before that, add this to %s, with the address from which it sends:\n    auth: {exempt: [\"ADDRESS\", %s]}", strings.Join(hosts, ", "), ConfigFile, strings.Join(exempt, ", "))
+	}
+}
+
 // requireTLS plans for a server that takes no mail in clear text. It will take all clients for encrypted ones, so Sluice
 // has to refuse the others.
 func (p *Plan) requireTLS() {
 	p.server.TLS, p.requiresTLS = "may", true
-	p.notef(`The mail server requires TLS. Sluice does so too, by its rule "tls", but only once protection is on.`)
+	p.changef(`The mail server requires TLS. Sluice does so too, by its rule "tls", but only once protection is on.`)
 }
 
 const probeConfig = `hostname: %s
@@ -120,5 +144,5 @@ func (p *Plan) planExim() {
 		// Exim trusts 127.0.0.1. It takes 20 sessions on all its ports together, and Sluice keeps idle ones open.
 		p.server.Source, p.server.Connections = "127.0.0.2", 15
 	}
-	p.notef("The mail server is Exim. It needs the settings in %s, or mail is delayed and users cannot send. Programs on this host can no longer relay at port 25.", eximGuide)
+	p.changef("The mail server is Exim. It needs the settings in %s, or mail is delayed and users cannot send. Programs on this host can no longer relay at port 25.", eximGuide)
 }
