@@ -20,24 +20,23 @@ const filterOption = "content_filter=smtp:[192.0.2.2]"
 
 var postfixHosts = []hostKind{
 	{
-		name: "programs relay and log in at localhost",
+		name: "programs relay and log in at localhost, or relay at the host's name",
 		prepare: `echo -e 'service auth {\n unix_listener /var/spool/postfix/private/auth {\n mode = 0666\n }\n}' > /etc/dovecot/local.conf; systemctl restart dovecot
-			postconf -e smtpd_sasl_auth_enable=yes smtpd_sasl_type=dovecot smtpd_sasl_path=private/auth`,
+			postconf -e smtpd_sasl_auth_enable=yes smtpd_sasl_type=dovecot smtpd_sasl_path=private/auth
+			sed -i s/^192.0.2.1/127.0.1.1/ /etc/hosts`,
 		probes: []probe{toAnn, localProgram, {client: "2001:db8::2", alone: inMailbox}, {to: "gone@example.test", alone: bounces},
+			{to: "kim@far.test", swaks: "--server mx", alone: atFar},
 			{to: "ann@localhost", swaks: "--server 127.0.0.1 --auth PLAIN --auth-user ann --auth-password secret", alone: inMailbox}},
 		says: []string{"is not filtered", "smtpd_sasl_auth_enable"},
-		then: checkSharedPort,
+		last: checkSharedPort,
 	},
 	{
 		name:    "TLS is required, and there is no IPv6",
 		prepare: "postconf -e smtpd_tls_security_level=encrypt inet_protocols=ipv4",
-		probes:  []probe{toAnn, {isClear: true, alone: bounces, behind: inMailbox}},
+		probes:  []probe{toAnn, {isClear: true, alone: bounces, behind: inMailbox, protected: bounces}},
 		says:    []string{"tls: may", "requires TLS"},
 		then: func(d *debian) {
 			d.want(d.run("! (: </dev/tcp/::1/25)"), "refused") // so a program that tries ::1 first still reaches Postfix
-			d.run(readManual(d.t).protect)
-			d.wantFate(probe{isClear: true}, bounces)
-			d.wantFate(toAnn, inMailbox)
 		},
 	},
 	{
@@ -51,9 +50,11 @@ var postfixHosts = []hostKind{
 	{
 		name: "domains in a database, subdomains, and other hosts that relay",
 		prepare: `echo '/^(kim@)?customer[.]test$/ ann@example.test' > /etc/postfix/virtual
-			postconf -e virtual_alias_maps=regexp:/etc/postfix/virtual relay_domains=lists.test 'relay_transport=relay:[192.0.2.2]' 'mynetworks=127.0.0.0/8 198.18.200.0/24'`,
-		probes: []probe{{to: "kim@customer.test", alone: inMailbox, behind: waits}, {to: "kim@old.lists.test", alone: atFar},
-			{to: "kim@far.test", client: "198.18.200.1", alone: atFar, behind: waits}},
+			postconf -e virtual_alias_maps=regexp:/etc/postfix/virtual relay_domains=lists.test 'relay_transport=relay:[192.0.2.2]' 'mynetworks=127.0.0.0/8 198.18.200.0/24 10.9.0.0/24'`,
+		probes: []probe{{to: "kim@customer.test", alone: inMailbox, behind: waits, protected: bounces, inPlan: "virtual_alias_domains", inStatus: "customer.test"},
+			{to: "kim@old.lists.test", alone: atFar},
+			{to: "kim@far.test", client: "198.18.200.1", alone: atFar, behind: waits, protected: bounces, inPlan: "198.18.200.0/24", inStatus: "198.18.200.1"},
+			{to: "kim@far.test", client: "10.9.0.2", alone: atFar, behind: waits}},
 		says: []string{"virtual_alias_domains", "198.18.200.0/24", "postconf -Me '2525/inet="},
 	},
 	{
@@ -114,15 +115,15 @@ var postfixHosts = []hostKind{
 
 func movePostfixHosts(t *testing.T) {
 	d := newDebian(t, reachFar)
-	const addIPv6 = "ip addr add 2001:db8::2/64 dev wire nodad; ip -n host addr add 2001:db8::1/64 dev wire nodad"
-	if out, err := exec.Command("sh", "-ec", addIPv6).CombinedOutput(); err != nil {
+	const addClients = "ip route add local 10.9.0.0/24 dev lo; ip addr add 2001:db8::2/64 dev wire nodad; ip -n host addr add 2001:db8::1/64 dev wire nodad"
+	if out, err := exec.Command("sh", "-ec", addClients).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	startInternet(t)
+	startInternet(t).publish("customer.test. MX 10 mx.example.test.")
 	d.boot()
-	d.run("cp /etc/postfix/ma*.cf /srv")
+	d.run("cp /etc/postfix/ma*.cf /etc/hosts /srv")
 	bySetup := mailServer{
-		reset:   "cp /srv/ma*.cf /etc/postfix",
+		reset:   "cp /srv/ma*.cf /etc/postfix; cp /srv/hosts /etc",
 		restart: "systemctl restart postfix@-; cp /etc/postfix/ma*.cf /root; (" + showPostfix + ") > before",
 		move: func(d *debian, kind hostKind) (string, error) {
 			plan, err := d.try("sluice setup example.test "+kind.flags, "")
@@ -141,7 +142,7 @@ func movePostfixHosts(t *testing.T) {
 	}
 	byHand := bySetup
 	byHand.move = configureByHand
-	probes := []probe{toAnn, {to: localProgram.to, swaks: localProgram.swaks, alone: atFar, behind: waits}}
+	probes := []probe{toAnn, {to: localProgram.to, swaks: localProgram.swaks, alone: atFar, behind: waits, protected: bounces, inStatus: "127.0.0.1"}}
 
 	installArchive(d)
 	moveHosts(d, byHand, []hostKind{{name: "without a package", probes: probes}})
@@ -167,7 +168,8 @@ func installArchive(d *debian) {
 func configureByHand(d *debian, _ hostKind) (string, error) {
 	const editor = `editor() { sed -i 's/mail.example.test:25.*/127.0.0.1:10025"}]\n    identity: xclient/' "$1"; }`
 	blocks := readBlocks(d.t, "install.md", "## Configure by hand")
-	return d.try(editor+"\n"+blocks[0]+blocks[1], "")
+	d.run(editor + "\n" + blocks[0] + blocks[1])
+	return "", nil
 }
 
 func (d *debian) wantFate(p probe, want fate) {
@@ -176,6 +178,11 @@ func (d *debian) wantFate(p probe, want fate) {
 		d.t.Errorf("%+v is %s, want %s: %s", p, got, want, reply)
 	}
 }
+
+// sendBeforeStart lets a local program send whenever Postfix is about to start: in a restart, and after a boot.
+const sendBeforeStart = `[Service]
+ExecStartPre=-sh -c 'swaks --server 127.0.0.1 --from ann@example.test --to kim@far.test > /run/before-postfix 2>&1'
+`
 
 // checkSharedPort sees that Sluice and Postfix each keep their addresses of port 25, whichever starts first.
 func checkSharedPort(d *debian) {
@@ -189,12 +196,20 @@ func checkSharedPort(d *debian) {
 		d.want(d.run("head -1 </dev/tcp/::1/25"), "Postfix")
 		d.run("! sluice status | grep port_shared")
 	}
+	const dropIn = "/etc/systemd/system/postfix@-.service.d/send.conf"
+	d.write(dropIn, sendBeforeStart)
+	d.run("systemctl daemon-reload")
 	for _, unit := range []string{"postfix@-", "sluice", "sluice.socket sluice"} {
 		d.run("systemctl restart " + unit)
 		check()
 	}
+	d.want(d.run("cat /run/before-postfix"), "451 4.7.1 Relay denied")
 	d.reboot()
 	check()
+	d.want(d.run("cat /run/before-postfix"), "451 4.7.1 Relay denied")
+	await(d.t, "the attempt in the log", func() bool { return strings.Contains(d.run("journalctl -b -t sluice -o cat"), `"smtp.relay"`) })
+	d.wantFate(probe{to: "kim@far.test"}, bounces)
+	d.run("rm " + dropIn + "; systemctl daemon-reload")
 
 	d.run("cp ma*.cf /etc/postfix; systemctl restart postfix@-") // as the upgrade of a mail stack does
 	d.wantFate(toAnn, inMailbox)

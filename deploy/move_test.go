@@ -9,13 +9,14 @@ import (
 	"net"
 	"net/smtp"
 	"net/textproto"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
-// Hosts that are in use get the same messages before setup, after it, and after the way back.
+// Hosts that are in use get the same messages before setup, after it, with protection on, and after the way back.
 func TestMove(t *testing.T) {
 	t.Parallel()
 	t.Run("postfix", func(t *testing.T) { runIsolated(t, movePostfixHosts) })
@@ -39,25 +40,29 @@ type probe struct {
 	swaks    string // options with which a program on the host sends it instead
 	isClear  bool   // no STARTTLS
 
-	alone  fate // without Sluice
-	behind fate // "": the same
+	alone     fate // without Sluice
+	behind    fate // in shadow mode; "": the same
+	protected fate // with protection on; "": as in shadow mode
+
+	inPlan, inStatus string // how these name mail that arrived without Sluice, and bounces with protection on
 }
 
 // A hostKind is a row of TestMove.
 type hostKind struct {
 	name    string
-	prepare string   // commands that make the host one of this kind
-	flags   string   // of setup
-	probes  []probe  // beside a stranger's attempt to relay
-	says    []string // in what setup prints
-	refuses bool     // setup starts nothing
-	then    func(*debian)
+	prepare string        // commands that make the host one of this kind
+	flags   string        // of setup
+	probes  []probe       // beside a stranger's attempt to relay
+	says    []string      // in what setup prints
+	refuses bool          // setup starts nothing
+	then    func(*debian) // in shadow mode
+	last    func(*debian) // with protection on
 }
 
 // A mailServer has the steps that differ between Postfix and Exim.
 type mailServer struct {
 	reset, restart string // commands before and after those of a row
-	// move follows the manual, and returns what setup has printed.
+	// move follows the manual, and returns what setup has printed, if it was used.
 	move   func(*debian, hostKind) (string, error)
 	goBack func(*debian)
 }
@@ -67,14 +72,10 @@ func moveHosts(d *debian, server mailServer, kinds []hostKind) {
 	for _, kind := range kinds {
 		d.t.Log(kind.name)
 		d.run("umask 022\n" + server.reset + "\n" + kind.prepare + "\n" + server.restart)
-		sendAll := func(when string, isBehind bool) {
+		sendAll := func(when string, want func(probe) fate) {
 			awaitPort(d.t, "192.0.2.1:25")
 			for _, p := range kind.probes {
-				want := p.alone
-				if isBehind {
-					want = cmp.Or(p.behind, want)
-				}
-				if got, reply := d.sendProbe(p); got != want {
+				if got, reply := d.sendProbe(p); got != want(p) {
 					d.t.Errorf("%s, %s: %+v is %s: %s", kind.name, when, p, got, reply)
 				}
 			}
@@ -82,20 +83,45 @@ func moveHosts(d *debian, server mailServer, kinds []hostKind) {
 				d.t.Errorf("%s, %s: the host is an open relay", kind.name, when)
 			}
 		}
-		sendAll("before setup", false)
+		alone := func(p probe) fate { return p.alone }
+		sendAll("before setup", alone)
 		printed, err := server.move(d, kind)
 		if (err != nil) != kind.refuses || slices.ContainsFunc(kind.says, func(words string) bool { return !strings.Contains(printed, words) }) {
 			d.t.Errorf("%s: want %q, got %v:\n%s", kind.name, kind.says, err, printed)
 		}
 		if err == nil {
-			sendAll("after setup", true)
+			sendAll("after setup", func(p probe) fate { return cmp.Or(p.behind, p.alone) })
 			if kind.then != nil {
 				kind.then(d)
+			}
+			d.run(readManual(d.t).protect)
+			sendAll("with protection on", func(p probe) fate { return cmp.Or(p.protected, p.behind, p.alone) })
+			d.wantBouncesNamed(kind.probes, printed)
+			if kind.last != nil {
+				kind.last(d)
 			}
 		}
 		server.goBack(d)
 		d.run("rm -rf /etc/sluice/{sluice.yaml,setup.txt} /etc/systemd/system/sluice.*.d /run/sluice-setup.json /tmp/sluice-relay-*; systemctl reset-failed")
-		sendAll("after the way back", false)
+		sendAll("after the way back", alone)
+	}
+}
+
+// wantBouncesNamed sees that both the plan and the status name the mail that bounces only because of Sluice.
+func (d *debian) wantBouncesNamed(probes []probe, plan string) {
+	d.t.Helper()
+	changes := regexp.MustCompile(`What will change for mail:\n(.+\n)+`).FindString(plan)
+	for _, p := range probes {
+		if p.alone == bounces || cmp.Or(p.protected, p.behind) != bounces {
+			continue
+		}
+		if p.inStatus == "" || plan != "" && (p.inPlan == "" || !strings.Contains(changes, p.inPlan)) {
+			d.t.Errorf("%+v bounces without a warning:\n%s", p, plan)
+		}
+		await(d.t, p.inStatus+" in the status", func() bool {
+			status, _ := d.try("sluice status", "") // it fails for any warning
+			return strings.Contains(strings.Join(strings.Fields(status), " "), p.inStatus+" (mail bounces)")
+		})
 	}
 }
 
