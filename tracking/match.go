@@ -204,14 +204,8 @@ func (m *matcher) admit(o *Outcome) bool {
 	if !slices.ContainsFunc(o.To, isSeen) {
 		return false
 	}
+	o.Reply = o.replyFor(isSeen)
 	if len(o.To) > 1 && slices.ContainsFunc(o.To, func(r Recipient) bool { return !isSeen(r) }) {
-		// There is one reply for all whom the server was asked about, and it may name any of them.
-		mayBeNamed := func(r Recipient) bool {
-			return !isSeen(r) && (o.tenantOf(&r) == o.Tenant || isByServer(cmp.Or(r.Verdict, o.Verdict)))
-		}
-		if slices.ContainsFunc(o.To, mayBeNamed) {
-			o.Reply = ""
-		}
 		o.hideOthers(isSeen)
 	}
 	if !slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Tenant == "" }) {
