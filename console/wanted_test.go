@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"sluice/console/internal/web"
 	"sluice/internal/vault"
@@ -127,4 +128,22 @@ func TestStoryHasPlainWords(t *testing.T) {
 	ops := w.as("operator", "")
 	wantTexts(t, text(ops.get("/mail/"+o.ID)), []string{"to nobody", `"n"><b>3.9</b>`}, "0 people", "#451e", `"n">3.9`)
 	wantTexts(t, text(ops.get("/mail/"+held.ID)), []string{"Released: today"}, "Show the later attempt")
+}
+
+func TestRetryAndAliasFollowTheVaultsEntry(t *testing.T) {
+	w := newWorld(t)
+	const alias = "office@school.test"
+	w.site.aliases = map[string]string{alias: ann}
+	stored := outcome(2*time.Minute, "4F4HGT0NQ0Y6A.1", "quarantined", "a@x.test", ann, alias)
+	retry := outcome(time.Minute, "4F4HGT0NQ0Y6B.1", "quarantined", "a@x.test", ann, alias)
+	stored.Content, retry.Content, retry.Duplicate = 7, 7, true
+	w.ring.Add(stored)
+	w.ring.Add(retry)
+	ops := w.as("operator", "")
+	wantTexts(t, text(ops.get("/mail/"+retry.ID)), []string{"Show the earlier attempt"})
+	released := outcome(0, "4F4HGT0NQ0Y6C.1", "delivered", "a@x.test", ann)
+	released.ReleaseOf = stored.ID
+	w.ring.Add(released)
+	wantTexts(t, text(ops.get("/mail/"+stored.ID)), []string{"Released: today"})
+	wantTexts(t, text(ops.get("/mail")), []string{released.ID}, retry.ID)
 }

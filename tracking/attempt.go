@@ -211,7 +211,7 @@ func (r *Result) countOnce(answers [][]byte) {
 			steps = steps[n:]
 		}
 	}
-	for i, p := range retries.Fold(all, len(all)) {
+	for i, p := range retries.Fold(all, len(all), nil) {
 		if ending, shown := Endings[all[i][0].Ending], Endings[all[i][0].Shown]; p.Row != i {
 			r.Counts[ending], r.Shown[shown] = max(0, r.Counts[ending]-1), max(0, r.Shown[shown]-1)
 		}

@@ -18,6 +18,8 @@ type folding struct {
 	read   reading
 	query  tracking.Query // of the first page
 
+	mailbox func(address string) string
+
 	listed []tracking.Outcome
 	later  []tracking.Outcome // that are on earlier pages, or have another verdict
 	places []retries.Place    // of listed, and then of later
@@ -72,7 +74,27 @@ func (f *folding) fold() {
 		seen[o.ID] = true
 		return known
 	})
-	f.places = retries.Fold(append(stepsOf(f.listed), stepsOf(f.later)...), len(f.listed))
+	f.places = retries.Fold(append(stepsOf(f.listed), stepsOf(f.later)...), len(f.listed), findFirstNames(f.listed, f.mailbox))
+}
+
+// findFirstNames finds the recipients of stored mail who are one mailbox by today's aliases.
+func findFirstNames(mail []tracking.Outcome, mailbox func(address string) string) retries.FirstNames {
+	found := retries.FirstNames{}
+	for i := range mail {
+		envelopes := map[string]uint64{} // by mailbox
+		for n, s := range mail[i].Steps {
+			if s.State != retries.Stored {
+				continue
+			}
+			name := mailbox(mail[i].To[n].Address)
+			if first, is := envelopes[name]; is {
+				found[s.Envelope] = first
+			} else {
+				envelopes[name] = s.Envelope
+			}
+		}
+	}
+	return found
 }
 
 func stepsOf(mail []tracking.Outcome) (all [][]retries.Step) {

@@ -67,7 +67,8 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 	if own < 0 {
 		return k
 	}
-	places := retries.Fold(stepsOf(mail), 0)
+	firstNames := findFirstNames(mail, c.Site.Mailbox)
+	places := retries.Fold(stepsOf(mail), 0, firstNames)
 	last := map[uint64]lastAttempt{} // by envelope
 	messages := map[int]bool{places[own].Message: true}
 	for i, p := range slices.Backward(places) {
@@ -93,7 +94,7 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 	k.later = map[string]lastAttempt{}
 	for n, s := range mail[own].Steps {
 		if places[own].Followed[n] {
-			k.later[mail[own].To[n].Address] = last[s.Envelope]
+			k.later[mail[own].To[n].Address] = cmp.Or(last[s.Envelope], last[firstNames[s.Envelope]])
 		}
 	}
 	return k

@@ -17,7 +17,7 @@ func waitedAs(o *tracking.Outcome) string {
 // RetryPath returns the path of the attempt that has taken the place of the story's, or "". The story of spooled mail
 // tells of its delivery itself, and any attempt of mail that is still held leads to the decision.
 func (s *story) RetryPath() string {
-	if s.course.row == nil || s.Verdict == spooled || s.Held && s.course.row.Ending() == tracking.Held {
+	if s.course.row == nil || s.Verdict == spooled || s.Held && !s.Outcome.Duplicate && s.course.row.Ending() == tracking.Held {
 		return ""
 	}
 	return Message{ID: s.course.row.ID}.Path()
@@ -27,6 +27,9 @@ func (s *story) RetryPath() string {
 func (v *view) NameRetry(s *story) string {
 	if isReleased(s.course.row) {
 		return v.Language().Text("Released: {1}", v.When(s.course.row.Time))
+	}
+	if s.course.row.Time.Before(s.Outcome.Time) {
+		return v.Language().Text("Show the earlier attempt")
 	}
 	return v.Language().Text("Show the later attempt")
 }

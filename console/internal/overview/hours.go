@@ -130,7 +130,7 @@ func foldArrivals(mail []arrival) (rows []arrival) {
 		steps = append(steps, a.steps)
 	}
 	recipients := map[int][]string{} // by row, which is the latest of its attempts
-	for i, p := range slices.Backward(retries.Fold(steps, len(steps))) {
+	for i, p := range slices.Backward(retries.Fold(steps, len(steps), nil)) {
 		for n, to := range mail[i].recipients {
 			if !p.Followed[n] {
 				recipients[p.Row] = append(recipients[p.Row], to)

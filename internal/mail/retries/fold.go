@@ -80,17 +80,23 @@ type clue struct {
 // A place is that of a step in what Fold was given.
 type place struct{ attempt, step int }
 
+// FirstNames has, for the Envelope of a mailbox's further name in an attempt, that of its first. The vault delivers only
+// under the first.
+type FirstNames map[uint64]uint64
+
 type folder struct {
 	all     [][]Step
 	places  []Place
 	next    []int // of each attempt, the latest that follows it
 	waiting map[clue][]place
+
+	firstNames FirstNames
 }
 
 // Fold returns the Place of each attempt. They may come in any order, but each only once. The first listed ones are
 // those of a page: no other row takes over recipients of theirs for whom nothing has followed.
-func Fold(all [][]Step, listed int) []Place {
-	f := folder{all: all, places: make([]Place, len(all)), next: make([]int, len(all)), waiting: map[clue][]place{}}
+func Fold(all [][]Step, listed int, firstNames FirstNames) []Place {
+	f := folder{all: all, places: make([]Place, len(all)), next: make([]int, len(all)), waiting: map[clue][]place{}, firstNames: firstNames}
 	var order []int
 	arrivals, again := map[uint64]int{}, map[uint32]bool{}
 	for i, steps := range all {
@@ -127,21 +133,26 @@ func Fold(all [][]Step, listed int) []Place {
 	return f.places
 }
 
-// findRepeats returns the attempts that only repeat one at which the vault took a message, each with that one. They
-// cannot take its place, as the vault knows the message by it.
+// findRepeats returns the attempts that only repeat what the vault has taken, for all recipients or some, each with an
+// attempt at which it did. They cannot take its place, as the vault knows the message by it.
 func findRepeats(all [][]Step, order []int) map[int]int {
-	repeats, stored := map[int]int{}, map[clue]int{}
+	repeats, taken := map[int]int{}, map[clue]place{}
+	clueOf := func(s Step) clue { return clue{envelope: s.Envelope, content: s.Content} }
+	isNew := func(s Step) bool {
+		p, is := taken[clueOf(s)]
+		return !is || all[p.attempt][p.step].State != s.State
+	}
 	for _, i := range order {
-		n := slices.IndexFunc(all[i], func(s Step) bool { return s.State == Stored && s.Arrival == 0 && s.Content != 0 })
-		if n < 0 {
-			continue
-		}
-		c := clue{envelope: all[i][n].Envelope, content: all[i][n].Content}
-		isAlike := func(a, b Step) bool { return a.Envelope == b.Envelope && a.State == b.State }
-		if k, is := stored[c]; is && all[i][n].Again && slices.EqualFunc(all[i], all[k], isAlike) {
-			repeats[i] = k
-		} else {
-			stored[c] = i
+		steps := all[i]
+		n := slices.IndexFunc(steps, func(s Step) bool { return s.State == Stored && s.Arrival == 0 && s.Content != 0 })
+		switch {
+		case n < 0:
+		case steps[n].Again && !slices.ContainsFunc(steps, isNew):
+			repeats[i] = taken[clueOf(steps[n])].attempt
+		default:
+			for n, s := range steps {
+				taken[clueOf(s)] = place{i, n}
+			}
 		}
 	}
 	return repeats
@@ -188,6 +199,9 @@ func (f *folder) wait(p place, again bool) {
 	switch a := &f.all[p.attempt][p.step]; {
 	case a.State == Stored:
 		add(clue{envelope: a.Envelope, arrival: cmp.Or(a.Arrival, a.ID)})
+		if first, is := f.firstNames[a.Envelope]; is {
+			add(clue{envelope: first, arrival: a.ID})
+		}
 	case a.State == Apart:
 		add(clue{envelope: a.Envelope})
 	case a.State == Retried && a.Hold != 0:

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	ann, bea                  = 1, 2
+	ann, bea, aliasOfAnn      = 1, 2, 3
 	delivered, held, deferred = 0, 2, 3
 )
 
@@ -55,6 +55,8 @@ func TestFold(t *testing.T) {
 		{"stored for another at the retry", [][]Step{to(kept, ann), to(again(kept), ann, bea)}, []int{0, 1}},
 		{"stored beside a failure, and released", [][]Step{to(whole, ann), to(again(kept), ann), to(Step{Arrival: 1}, ann)}, []int{2, 2, 2}},
 		{"drained before the retry", [][]Step{to(spooled, ann), to(Step{Arrival: 1}, ann), to(again(spooled), ann)}, []int{1, 1, 1}},
+		{"retried one at a time", [][]Step{to(spooled, ann, bea), to(again(spooled), ann), to(again(spooled), bea), to(Step{Arrival: 1}, ann, bea)}, []int{3, 3, 3, 3}},
+		{"released under the first name", [][]Step{to(kept, ann, aliasOfAnn), to(Step{Arrival: 1}, ann)}, []int{1, 1}},
 		{"drained", [][]Step{to(spooled, ann, bea), to(Step{Arrival: 1, State: Stored, Shown: deferred}, ann), to(Step{Arrival: 1}, bea), to(Step{Arrival: 1}, ann)}, []int{3, 3, 3, 3}},
 	} {
 		for i, steps := range c.all {
@@ -63,7 +65,7 @@ func TestFold(t *testing.T) {
 			}
 		}
 		var rows []int
-		for _, p := range Fold(c.all, len(c.all)) {
+		for _, p := range Fold(c.all, len(c.all), FirstNames{aliasOfAnn: ann}) {
 			rows = append(rows, p.Row)
 		}
 		if !slices.Equal(rows, c.rows) {
@@ -87,9 +89,9 @@ func TestFoldLosesNothing(t *testing.T) {
 				all[i][n].State = State(r.IntN(int(Futile)))
 			}
 		}
-		places := Fold(all, len(all))
+		places := Fold(all, len(all), nil)
 		slices.Reverse(all)
-		reversed := Fold(all, len(all))
+		reversed := Fold(all, len(all), nil)
 		for i, p := range places {
 			if last := len(all) - 1; places[p.Row].Row != p.Row || places[p.Row].Message != p.Message || reversed[last-i].Row != last-p.Row {
 				t.Fatalf("seed %d: attempt %d is at %+v", seed, i, p)
