@@ -55,7 +55,7 @@ func (tx *transaction) end() {
 	}
 	s.replyTo(tx.id, r)
 	if c := &tx.message.claim; c.open {
-		if c.known {
+		if c.known && s.mayBeBalanced() {
 			c.missed = s.gone()
 		}
 		s.claims = append(s.claims, *c)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"sluice/internal/mail/dedup"
+	"sluice/internal/mail/ipaddr"
 	"sluice/policy"
 	"sluice/stream/conn"
 	"sluice/stream/wire"
@@ -211,6 +212,12 @@ func (tx *transaction) doubtMeanwhile() (end func()) {
 			}
 		}
 	}
+}
+
+// mayBeBalanced reports whether a balancer may acknowledge in the sender's place. One that sends no PROXY header
+// has a private address. Elsewhere TCP tells a sender that has gone from one that has closed only its side.
+func (s *session) mayBeBalanced() bool {
+	return len(s.listen.Proxy) > 0 || ipaddr.IsPrivate(s.info.Peer.Addr())
 }
 
 // sent notes that the replies of all claims have been written.

@@ -358,3 +358,12 @@ func TestDeliverOwn(t *testing.T) {
 		t.Errorf("the server has %d messages", n)
 	}
 }
+
+// A message that is rejected after its header had it held is not listed: nobody could release it.
+func TestTooLargeIsNotHeld(t *testing.T) {
+	s := startHolding(t, startServer(t, nil), &deciders{}, lookahead(2000), func(c *config) { c.Setup.Limits.MaxMessage = 200_000 })
+	wantReply(t, s.offer(doubtful("1")+strings.Repeat("0123456789\r\n", 20_000), "ann@y.test"), "552")
+	if r := s.records(1)[0]; r.Hold != "" || r.Recipients[0].Verdict != "" {
+		t.Errorf("%q for the recipient, with the key %q", r.Recipients[0].Verdict, r.Hold)
+	}
+}

@@ -38,6 +38,7 @@ func (h habit) size(l *letter) string {
 // breaks.
 func (h *house) attempt(t *testing.T, from string, l *letter, how habit) {
 	l.attempts++
+	l.isParted = l.isParted || len(l.left) > how.most
 	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, byte(how.net), 1)}}
 	c, err := d.DialContext(t.Context(), "tcp", h.addr)
 	if err != nil {

@@ -77,6 +77,7 @@ type letter struct {
 
 	content  string
 	attempts int
+	isParted bool              // its sender does not name all recipients in one transaction
 	took     map[string]int    // by recipient, the attempts until the final reply
 	released map[string]int    // by mailbox, the attempts until the release
 	left     []string          // recipients without a final reply
@@ -169,6 +170,12 @@ func knownScenarios() map[string]scenario {
 			letters: []*letter{{bad: true, large: true, left: to("other-defer deliver")}}, how: chunks, bound: 2,
 		},
 		"clean mail beside a held message": {letters: bystanders, how: data, bound: 2},
+		"released for two names, without pipelining": {
+			letters: []*letter{{bad: true, large: true, left: to("hold alias-hold deliver"), releases: atOnce}}, how: habit{most: 100}, bound: 3,
+		},
+		"two names wait, without pipelining": {
+			letters: []*letter{{bad: true, large: true, left: to("tag alias-tag deliver")}}, how: habit{most: 100}, bound: 3,
+		},
 		"two names of a mailbox": {
 			letters: []*letter{{bad: true, left: to("quarantine alias-quarantine deliver")}}, how: data, bound: 1,
 		},
@@ -417,8 +424,8 @@ func (h *house) check(t reporter, l *letter) {
 		up, aside, told := copiesAt(h.up, mailbox), copiesAt(h.aside, mailbox), l.told[who]
 		key := fmt.Sprintf("%d %s", l.id, mailbox)
 		allowed := 1 + l.unheard + h.upT.doubts[key] + h.asideT.doubts[key]
-		if slices.Contains(everybody, mailbox) && slices.Contains(everybody, aliasPrefix+mailbox) {
-			allowed++ // the two names may come in two transactions
+		if l.isParted && slices.Contains(everybody, mailbox) && slices.Contains(everybody, aliasPrefix+mailbox) {
+			allowed++ // one for each name
 		}
 		fail := func(class string) {
 			t.Errorf("%s: letter %d to %s: told %q, %d copies at the server, %d in the quarantine\n%s",

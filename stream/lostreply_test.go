@@ -32,7 +32,7 @@ func (s *sluice) leaveBeforeReply(h *heldServer, c *smtptest.Client, content str
 // A balancer passes on that the sender has closed, and still acknowledges the reply. Exim looks the same,
 // but for its QUIT, and does read the reply.
 func TestI7ClosedBeforeTheReply(t *testing.T) {
-	for last, copies := range map[string]int{"": 1, "QUIT\r\n": 2} {
+	for last, copies := range map[string]int{"": 1, "QUIT\r\n": 2, "RSET\r\nQUIT\r\n": 2} {
 		h, up := startHeld(t)
 		s := startSluice(t, up)
 		c := s.dial()
@@ -62,7 +62,7 @@ func TestRetryIsRecordedLikeTheFirstAttempt(t *testing.T) {
 		all.Quarantine = "aside"
 		all.Mailboxes, all.Aliases = mailboxesByKind(t, false)
 	}))
-	c, to := s.dial(), []string{"deliver@y.test", "quarantine@y.test", "alias-quarantine@y.test", "discard@y.test"}
+	c, to := s.dial(), []string{"deliver@y.test", "quarantine@y.test", "alias-quarantine@y.test", "discard@y.test", "tag@y.test"}
 	s.leaveBeforeReply(h, c, doubtful("1"), to, c.Reset)
 	wantReply(t, s.offer(doubtful("1"), to...), "250")
 	for i, r := range s.records(2) {
@@ -70,9 +70,9 @@ func TestRetryIsRecordedLikeTheFirstAttempt(t *testing.T) {
 		for _, one := range r.Recipients {
 			got = append(got, cmp.Or(one.Verdict, r.Verdict))
 		}
-		want, isRetry := []stream.Verdict{stream.Delivered, stream.Quarantined, stream.Quarantined, stream.Discarded}, i == 1
-		if !slices.Equal(got, want) || r.Duplicate != isRetry || (r.Hold == "") != isRetry {
-			t.Errorf("attempt %d: %v, duplicate %t, key %q", i, got, r.Duplicate, r.Hold)
+		want, isRetry := []stream.Verdict{stream.Delivered, stream.Quarantined, stream.Quarantined, stream.Discarded, stream.Delivered}, i == 1
+		if !slices.Equal(got, want) || !r.Tagged || r.Duplicate != isRetry || (r.Hold == "") != isRetry {
+			t.Errorf("attempt %d: %v, tagged %t, duplicate %t, key %q", i, got, r.Tagged, r.Duplicate, r.Hold)
 		}
 	}
 }

@@ -225,17 +225,17 @@ func (tx *transaction) recordJudgement(r *Record) {
 	tx.recordForecast(r)
 	r.Rule = cmp.Or(r.Rule, d.Rule)
 	r.Findings, r.Excused = slices.Clone(m.findings), tx.run.Excused()
+	canBeHeld := m.complete && tx.ended.reply.Class() == 4 // it has a key, and its sender keeps it
 	for i := range tx.to {
 		j, o, one := &m.judgements[i], &m.outcomes[i], &tx.asked[tx.to[i].asked]
 		if j.first == i {
 			r.Findings = appendNew(r.Findings, tx.to[i].found, j.added)
 		}
 		one.Released, one.Score, one.Weight, one.Earlier = j.d.Released, j.d.Score, j.weight, o.earlier
-		refuses := j.d.Refuses() && (m.complete || !j.d.Held) // only a whole message is quarantined
 		switch {
 		case o.verdict != "":
 			one.Verdict, one.Rule = o.verdict, cmp.Or(o.rule, j.d.Rule)
-		case refuses: // perhaps for this recipient alone: then all were told to come back
+		case j.d.Refuses() && (canBeHeld || !j.d.Held): // perhaps for this recipient alone: then all were told to come back
 			_, one.Verdict = tx.refusalOf(j.d)
 			one.Rule = j.d.Rule
 		default:

@@ -127,6 +127,7 @@ func (tx *transaction) hasCopy(i int, a policy.Action, r wire.Reply) {
 		duplicates.Inc()
 	}
 	tx.ended.duplicate = true
+	tx.ended.tagged = tx.ended.tagged || a == policy.Tag
 	m := tx.message
 	m.outcomes[i] = outcome{reply: r, verdict: tx.verdictOfCopy(a, r), earlier: true}
 	if d := &m.judgements[i].d; d.Refuses() { // too late: a bounce would not be true

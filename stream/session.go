@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"net/netip"
@@ -259,12 +260,15 @@ const maxKeptReplies = 1 << 10
 // so a close after QUIT does not count.
 func (s *session) gone() bool {
 	err := s.conn.Gone(&s.in)
-	if err == io.EOF {
-		line, _, _ := wire.Line(s.in.Bytes())
-		verb, _ := wire.ParseCommand(line)
-		return verb != wire.VerbQUIT
+	if err != io.EOF {
+		return err != nil
 	}
-	return err != nil
+	for line := range bytes.Lines(s.in.Bytes()) {
+		if verb, _ := wire.ParseCommand(bytes.TrimRight(line, "\r\n")); verb == wire.VerbQUIT {
+			return false
+		}
+	}
+	return true
 }
 
 // closeGracefully sends a FIN and waits a little for the client to close. This is needed if the

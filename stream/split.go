@@ -41,6 +41,10 @@ const (
 	isDeferred
 )
 
+// hasReleased is the turn of those who have released a message that is larger than its window. Their copy has
+// a header of its own, so an attempt together with others would serve nobody.
+const hasReleased turn = -1
+
 // turnOf has the turn for each class of a server's reply about a recipient.
 var turnOf = [...]turn{2: getsIt, 4: isDeferred, 5: isRefusedByServer}
 
@@ -113,17 +117,32 @@ func (tx *transaction) takeTurns(asks []ask) {
 		if !a.open() {
 			continue
 		}
-		a.wait, a.waitFrom = tx.findWait(notes, a)
-		if a.wait.hold != "" && tx.setup.Policy.Released(mailbox(a.given), a.wait.hold) {
-			a.wait = wait{}
+		if k := slices.IndexFunc(tx.noted, func(r recipient) bool { return r.To.Same(a.To) }); k >= 0 {
+			a.wait, a.waitFrom = tx.noted[k].wait, tx.noted[k].waitFrom // all names of a mailbox come together
+		} else {
+			tx.countWait(notes, batch, a)
 		}
 		if a.wait.left > 0 {
 			a.reply = wire.ReplySeparately
 		}
-		if a.wait.left > 0 || a.waitFrom == borrowedNote {
-			tx.changeWait(batch, a.tenant, &a.recipient, wait.countDown)
+	}
+}
+
+// countWait sets a recipient's wait, and counts this attempt in its notes.
+func (tx *transaction) countWait(notes prefetched, batch *noteBatch, a *ask) {
+	if a.wait, a.waitFrom = tx.findWait(notes, a); a.waitFrom == noNote {
+		return
+	}
+	if a.wait.hold != "" && tx.setup.Policy.Released(mailbox(a.given), a.wait.hold) {
+		a.wait = wait{}
+		if tx.mail.Size > max(tx.setup.Lookahead, 0) {
+			a.wait.turn = hasReleased
 		}
 	}
+	if a.wait.left > 0 || a.waitFrom == borrowedNote {
+		tx.changeWait(batch, a.tenant, &a.recipient, wait.countDown)
+	}
+	tx.noted = append(tx.noted, a.recipient)
 }
 
 // findWait returns what is noted about a recipient of this sender.

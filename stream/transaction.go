@@ -27,6 +27,7 @@ type transaction struct {
 	run      *filter.Run
 	asked    []RecordRecipient // every RCPT, for the log
 	to       []recipient       // the accepted ones, in order
+	noted    []recipient       // those with a wait, as it was before this attempt (split.go)
 	answered []answered        // by a server
 	refused  *refusal          // of the last refused recipient; nil: there is none
 	against  []policy.Finding  // about refused recipients only, for the log
