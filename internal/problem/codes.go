@@ -13,6 +13,7 @@ const (
 	MailDeferred       Code = "mail_deferred"
 	MailRefused        Code = "mail_refused"
 	MailSilent         Code = "mail_silent"
+	RouteLost          Code = "route_lost"
 	EngineDown         Code = "engine_down"
 	ModuleDown         Code = "module_down"
 	ModuleFailing      Code = "module_failing"
@@ -88,6 +89,7 @@ var kinds = map[Code]struct {
 	MailDeferred:       {Waiting, time.Minute, ""},
 	MailRefused:        {Waiting, time.Minute, ""},
 	MailSilent:         {Warning, 5 * time.Minute, ""},
+	RouteLost:          {Warning, time.Minute, ""},
 	EngineDown:         {Warning, 5 * time.Minute, "SluiceEngineFailing"},
 	ModuleDown:         {Critical, 2 * time.Minute, "SluiceModuleDown"},
 	ModuleFailing:      {Warning, 15 * time.Minute, "SluiceModuleFailing"},

@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// MostUnrouted is how many domains and clients the problems of the code MailUnrouted name together: 20.
+// MostUnrouted is how many domains and clients the problems of the codes MailUnrouted and RouteLost name together: 20.
 const MostUnrouted = 20
 
-// joinUnrouted makes one problem of each kind of MailUnrouted, and puts these first. Pods report one for each name, with
+// joinUnrouted makes one problem of each kind of these codes, and puts these first. Pods report one for each name, with
 // the subject "KIND NAME" and a text that has the name after a colon. Pods and kinds take turns, so that none fills all places.
 func joinUnrouted(all []Problem) []Problem {
 	var named, joined, others []Problem
 	counts, turns := map[[2]string]int{}, map[string]int{}
 	for _, p := range all {
-		if p.Code != MailUnrouted {
+		if p.Code != MailUnrouted && p.Code != RouteLost {
 			others = append(others, p)
 			continue
 		}

@@ -234,7 +234,8 @@ func describeBackup(configFile string) backend.Check {
 // listUnrouted returns a line for each kind of mail that waits now, and bounces once protection is on.
 func listUnrouted(status web.Status, now backend.Installation) (all []backend.Check) {
 	for _, p := range status.Problems {
-		if p.Code == problem.MailUnrouted && slices.Contains(now.ShadowInForce, "shadow") { // afterwards, a stranger's MX record must not undo the step
+		isUnrouted := p.Code == problem.MailUnrouted || p.Code == problem.RouteLost
+		if isUnrouted && slices.Contains(now.ShadowInForce, "shadow") { // afterwards, a stranger's MX record must not undo the step
 			all = append(all, backend.Check{Text: p.What + ". " + p.Remedy})
 		}
 	}

@@ -17,6 +17,8 @@ type kind struct{ subject, what, remedy string }
 const (
 	domainRemedy = `Shadow mode lets such mail wait at its sender for some days; with protection on, it bounces. If a domain is yours, add it to "domains" ` +
 		"of a route, and reload. Anybody can point an MX record here, so ignore the others. See docs/mail-servers/domains.md."
+	lostRemedy = "If that is a mistake, put them back into their route, tenant or file of domains. Others may be missing too: a domain is named when mail comes for it. " +
+		"If it is meant, have their MX records changed. After a day this warning becomes advice, even if mail still bounces."
 	clientRemedy = "Their mail for other domains than yours is not delivered. What waits in shadow mode can bounce with protection on, " +
 		"and a program without a queue loses its message either way. " +
 		"If a client is yours alone, and no balancer or router that passes on strangers' connections, let it send through your mail server. " +
@@ -25,6 +27,7 @@ const (
 
 var (
 	ownDomain       = &kind{"domains", "Domains whose MX leads here have no route", domainRemedy}
+	lostDomain      = &kind{"lost", "Domains whose MX still leads here have lost their route", lostRemedy}
 	localClient     = &kind{"local", "Clients on this host or in a private network cannot relay", clientRemedy}
 	listedClient    = &kind{"spf", "Clients in your SPF record cannot relay", clientRemedy}
 	providersClient = &kind{"provider", "Clients of a provider that your SPF record includes cannot relay", clientRemedy}
@@ -66,6 +69,8 @@ type entry struct {
 	to      string       // the domain of the last recipient
 	fate    fate         // the highest of all attempts
 	seen    time.Time    // the last attempt
+
+	warnsUntil time.Time // when a lostDomain becomes an ownDomain
 }
 
 func networkOf(client netip.Addr) netip.Prefix {
@@ -107,8 +112,10 @@ func findCommonest(all []entry) (found int) {
 
 // describe returns the problem of an entry. clientIP is privacy.client_ip.
 func (e entry) describe(clientIP string, isShadow bool) problem.Problem {
-	name := "hidden by privacy.client_ip"
+	code, name := problem.MailUnrouted, "hidden by privacy.client_ip"
 	switch {
+	case e.kind == lostDomain:
+		code, name = problem.RouteLost, e.domain
 	case e.kind == ownDomain:
 		name = e.domain
 	case clientIP == "full":
@@ -120,5 +127,5 @@ func (e entry) describe(clientIP string, isShadow bool) problem.Problem {
 		e.fate = waits
 	}
 	what := e.kind.what + ": " + name + " (" + fateTexts[e.fate] + ")"
-	return problem.Problem{Code: problem.MailUnrouted, Subject: e.kind.subject + " " + name, What: what, Remedy: e.kind.remedy}
+	return problem.Problem{Code: code, Subject: e.kind.subject + " " + name, What: what, Remedy: e.kind.remedy}
 }

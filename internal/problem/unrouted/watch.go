@@ -35,8 +35,8 @@ const (
 // A Site knows what is ours. Its look-ups limit their own time.
 type Site interface {
 	Policy() *policy.Snapshot
-	// IsMXOf reports whether an MX record of a domain leads here.
-	IsMXOf(ctx context.Context, domain string) bool
+	// IsMXOf reports whether an MX record of a domain leads here, and whether the DNS has answered.
+	IsMXOf(ctx context.Context, domain string) (is, isKnown bool)
 	// CheckSPF reports whether a domain's SPF record allows a client, and whether only by another domain's record.
 	CheckSPF(ctx context.Context, domain string, client netip.Addr) (passes, isIncluded bool)
 }
@@ -46,8 +46,9 @@ type Watch struct {
 	site  Site
 	queue chan entry
 	asked *lru.Cache[question, time.Time]
+	lost  *lru.Cache[string, *time.Time] // by domain or pattern: when its warning ends; zero before its first mail
 
-	mu      sync.Mutex           // guards queued and entries
+	mu      sync.Mutex           // guards queued, entries and the times in lost
 	queued  map[netip.Prefix]int // how many in queue are from a network
 	entries []entry
 }
@@ -55,7 +56,8 @@ type Watch struct {
 // New returns a Watch. The caller runs it.
 func New(site Site) *Watch {
 	asked, _ := lru.New[question, time.Time](mostAsked) // fails only for a size of 0
-	return &Watch{site: site, queue: make(chan entry, mostQueued), asked: asked, queued: map[netip.Prefix]int{}}
+	lost, _ := lru.New[string, *time.Time](mostLost)
+	return &Watch{site: site, queue: make(chan entry, mostQueued), asked: asked, lost: lost, queued: map[netip.Prefix]int{}}
 }
 
 // Record learns from a transaction that has ended. It does not wait.
@@ -122,26 +124,40 @@ func (w *Watch) note(e entry) {
 
 // add keeps a new entry, if need be in place of another. w.mu is held.
 func (w *Watch) add(e entry) {
-	w.dropEnded(e.seen)
+	w.dropEnded(w.site.Policy(), e.seen)
 	if w.entries = append(w.entries, e); len(w.entries) > problem.MostUnrouted {
 		i := findCommonest(w.entries)
 		w.entries = slices.Delete(w.entries, i, i+1)
 	}
 }
 
-// dropEnded removes the entries that are old, or whose mail has a route by now. w.mu is held.
-func (w *Watch) dropEnded(now time.Time) {
-	p := w.site.Policy()
+// dropEnded removes the entries that are old, or whose mail has a route in p, and turns old warnings into advice. w.mu is held.
+func (w *Watch) dropEnded(p *policy.Snapshot, now time.Time) {
 	w.entries = slices.DeleteFunc(w.entries, func(e entry) bool { return now.Sub(e.seen) >= life || p.Route(e.to) != nil })
+	for i, e := range w.entries {
+		if e.kind == lostDomain && !now.Before(e.warnsUntil) {
+			w.entries[i].kind = ownDomain
+		}
+	}
+}
+
+func (w *Watch) listEntries(now time.Time) []entry {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.dropEnded(w.site.Policy(), now)
+	return slices.Clone(w.entries)
 }
 
 // Run does the look-ups until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
+	again := time.Tick(askAgain)
 	for ctx.Err() == nil {
 		select {
 		case e := <-w.queue:
 			w.lookUp(ctx, e)
 			pace.Sleep(ctx, pause)
+		case <-again:
+			w.dropMoved(ctx)
 		case <-ctx.Done():
 		}
 	}
@@ -151,7 +167,7 @@ func (w *Watch) Run(ctx context.Context) {
 func (w *Watch) lookUp(ctx context.Context, e entry) {
 	var isOurs, isIncluded bool
 	if e.kind == ownDomain {
-		isOurs = w.site.IsMXOf(ctx, e.domain)
+		isOurs, _ = w.site.IsMXOf(ctx, e.domain)
 	} else if isOurs, isIncluded = w.site.CheckSPF(ctx, e.domain, e.client); isIncluded {
 		e.kind = providersClient
 	}
@@ -161,6 +177,9 @@ func (w *Watch) lookUp(ctx context.Context, e entry) {
 		delete(w.queued, e.network)
 	}
 	if isOurs && !slices.ContainsFunc(w.entries, e.isSame) {
+		if e.kind == ownDomain {
+			w.markIfLost(&e)
+		}
 		w.add(e)
 	}
 }
@@ -168,10 +187,7 @@ func (w *Watch) lookUp(ctx context.Context, e entry) {
 // ListProblems returns a problem for each entry, the commonest last. clientIP is privacy.client_ip.
 func (w *Watch) ListProblems(clientIP string, now time.Time) (all []problem.Problem) {
 	isShadow := w.site.Policy().Shadow(nil, nil)
-	w.mu.Lock()
-	w.dropEnded(now)
-	left := slices.Clone(w.entries)
-	w.mu.Unlock()
+	left := w.listEntries(now)
 	for len(left) > 0 {
 		i := findCommonest(left)
 		all = slices.Insert(all, 0, left[i].describe(clientIP, isShadow))

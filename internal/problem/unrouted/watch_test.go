@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,13 +20,15 @@ import (
 type testSite struct {
 	policy  *policy.Snapshot
 	lookUps int
+
+	hasMoved, isDown bool // all MX records, and the DNS
 }
 
 func (s *testSite) Policy() *policy.Snapshot { return s.policy }
 
-func (s *testSite) IsMXOf(_ context.Context, domain string) bool {
+func (s *testSite) IsMXOf(_ context.Context, domain string) (is, isKnown bool) {
 	s.lookUps++
-	return strings.Contains(domain, "here")
+	return strings.Contains(domain, "here") && !s.hasMoved && !s.isDown, !s.isDown
 }
 
 func (s *testSite) CheckSPF(_ context.Context, domain string, client netip.Addr) (passes, isIncluded bool) {
@@ -191,4 +194,57 @@ func TestOtherRefusalsNameNobody(t *testing.T) {
 			t.Errorf("%s is noted", name)
 		}
 	}
+}
+
+func TestLostRouteIsAWarningForADay(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		site := newSite(t)
+		w := New(site)
+		route := func(domains ...string) {
+			next := newPolicy(t, false, domains...)
+			w.Follow(site.policy, next)
+			site.policy = next
+		}
+		want := func(when string, after time.Duration, want string) {
+			t.Helper()
+			for i, domain := range []string{"here.test", "a.b.here.test", "b.here.test", "moved.test", "stranger-here.test"} {
+				attempt(w, fmt.Sprintf("11.0.%d.1", i), domain)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), after)
+			defer cancel()
+			w.Run(ctx)
+			var told []string
+			for _, p := range w.ListProblems("full", time.Now()) {
+				if p.Wait() > 0 {
+					told = append(told, p.Subject)
+				}
+			}
+			if slices.Sort(told); strings.Join(told, ", ") != want {
+				t.Errorf("%s: %q, want %q", when, told, want)
+			}
+		}
+		const both = "lost a.b.here.test, lost here.test"
+		route("*")
+		route()
+		want("never named by a route", time.Minute, "")
+		route("here.test")
+		route()
+		want("lost at once", time.Minute, "lost here.test")
+		route("here.test", ".b.here.test", "moved.test")
+		want("back", time.Minute, "")
+		route()
+		time.Sleep(7 * warnFor)
+		want("the first mail comes late", time.Minute, both)
+		site.isDown = true
+		want("without the DNS", time.Hour, both)
+		site.isDown = false
+		want("after a day", warnFor, "")
+		time.Sleep(life)
+		want("at later mail", time.Minute, "")
+		route("here.test")
+		route()
+		want("lost again", time.Minute, "lost here.test")
+		site.hasMoved = true
+		want("with another MX", 2*askAgain, "")
+	})
 }

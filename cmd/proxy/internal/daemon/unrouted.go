@@ -12,6 +12,11 @@ import (
 func watchUnrouted(here *site.Site) (*unrouted.Watch, service) {
 	w := unrouted.New(here)
 	return w, service{
+		apply: func(next *site.State) {
+			if old := here.State(); old != nil {
+				w.Follow(old.Setup.Policy, next.Setup.Policy)
+			}
+		},
 		run:      w.Run,
 		problems: func() []problem.Problem { return w.ListProblems(here.Config().Privacy.ClientIP, time.Now()) },
 	}

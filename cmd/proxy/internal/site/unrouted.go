@@ -14,9 +14,9 @@ import (
 
 // This file implements unrouted.Site.
 
-func (s *Site) IsMXOf(ctx context.Context, domain string) bool {
+func (s *Site) IsMXOf(ctx context.Context, domain string) (is, isKnown bool) {
 	state := s.lookUpMX(ctx, domain)
-	return state == mxwatch.Yes || state == mxwatch.Partly
+	return state == mxwatch.Yes || state == mxwatch.Partly, state != mxwatch.Unknown
 }
 
 func (s *Site) CheckSPF(ctx context.Context, domain string, client netip.Addr) (passes, isIncluded bool) {
