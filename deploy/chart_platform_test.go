@@ -156,6 +156,7 @@ func TestChartMonitorsPods(t *testing.T) {
 		t.Fatal(err)
 	}
 	alerts, series := strings.Count(string(file), "- alert:"), strings.Count(string(file), "sluice_")
+	series += strings.Count(string(file), "ALERTS{") + strings.Count(string(file), " up == ")
 	describe := func(objects []kruntime.Object) map[string]string {
 		kinds := map[string]string{}
 		for _, object := range objects {
@@ -175,7 +176,7 @@ func TestChartMonitorsPods(t *testing.T) {
 
 	objects = renderFor(t, several, "prometheusRule: {enabled: true}, ", "v1.34.0")
 	kinds = describe(objects)
-	checkPrinted(t, fmt.Sprint(1, alerts, 0), len(kinds), strings.Count(kinds["PrometheusRule"], "alert:"), strings.Count(kinds["PrometheusRule"], "job"))
+	checkPrinted(t, fmt.Sprint(1, alerts, 0), len(kinds), strings.Count(kinds["PrometheusRule"], "alert:"), strings.Count(strings.ReplaceAll(kinds["PrometheusRule"], "on (job)", ""), "job"))
 	checkPrinted(t, "true", findObject[*appsv1.Deployment](t, "mail", objects).Spec.Template.Annotations["prometheus.io/scrape"])
 }
 

@@ -19,6 +19,7 @@ var (
 	acceptErrors = metrics.NewCounter("sluice_accept_errors_total")
 	proxyRefused = metrics.NewCounter("sluice_proxy_header_refused_total")
 	tarpitted    = metrics.NewCounter("sluice_tarpitted_total")
+	memoryShort  = metrics.NewCounter("sluice_memory_deferrals_total")
 	turnedAway   = metrics.NewCounter(`sluice_sessions_total{result="turned_away"}`)
 )
 
@@ -52,6 +53,9 @@ func init() {
 
 // countReply counts a reply to a sender.
 func countReply(r wire.Reply) {
+	if r.Text == wire.ReplyMemory.Text { // a server with a full disk has the same codes
+		memoryShort.Inc()
+	}
 	c := replyCounters[replyLabel{r.Class(), r.Enhanced}]
 	if c == nil {
 		c = replyCounters[replyLabel{r.Class(), "other"}]

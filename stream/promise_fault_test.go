@@ -165,10 +165,15 @@ func TestI4NoMemory(t *testing.T) {
 	two.Envelope("a@x.test", "b@y.test")
 	one.Send("DATA")
 	one.Want("354 *")
+	memoryShort := metrics.GetOrCreateCounter("sluice_memory_deferrals_total")
+	before := memoryShort.Get()
 	two.Send("DATA")
 	two.Want("452 4.3.1 *")
 	two.Send("MAIL FROM:<a@x.test>")
 	two.Want("452 4.3.1 *")
+	if n := memoryShort.Get() - before; n != 2 {
+		t.Errorf("%d deferrals for memory are counted, want 2", n)
+	}
 	// A message that has a chunk can go on with it, even without more memory.
 	one.Write(smtptest.Stuff(longMessage) + ".\r\n")
 	one.Want("250 *")

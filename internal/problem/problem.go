@@ -23,7 +23,7 @@ const (
 	Waiting  Severity = "waiting"  // mail is held up
 )
 
-// Rank is higher for a graver severity, and 0 for none.
+// Rank is higher for a graver severity, and 0 for none. The gauge sluice_problem_severity has these numbers.
 func (s Severity) Rank() int {
 	return slices.Index([]Severity{Advice, Warning, Critical, Waiting}, s) + 1
 }

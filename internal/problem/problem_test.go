@@ -45,10 +45,10 @@ func TestCodesFitAlertsAndManual(t *testing.T) {
 		if !regexp.MustCompile(fmt.Sprintf("(?m)^\\| `%s` .*\\| %s[^|]* \\| %s \\|$", code, k.severity, wait)).Match(page) {
 			t.Errorf("reference/problems.md has no row for %s: %s, %s", code, k.severity, wait)
 		}
-		_, rule, found := strings.Cut(string(alerts), "alert: "+k.alert+"\n")
-		rule, _, _ = strings.Cut(rule, "alert: ")
-		if k.alert != "" && (!found || strings.Contains(rule, " for: ") && !strings.Contains(rule, fmt.Sprintf(" for: %vm\n", k.wait.Minutes()))) {
-			t.Errorf("%s does not wait as long as %s", code, k.alert)
+		for rule := range strings.SplitSeq(string(alerts), "alert: ") {
+			if strings.Contains(rule, "code: "+string(code)+"}") && strings.Contains(rule, " for: ") && !strings.Contains(rule, fmt.Sprintf(" for: %vm\n", k.wait.Minutes())) {
+				t.Errorf("%s does not wait as long as %s", code, rule)
+			}
 		}
 	}
 }

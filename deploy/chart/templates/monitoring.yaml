@@ -17,7 +17,7 @@ spec:
 {{- $_ := set .labels "namespace" $.Release.Namespace }}
 {{- if $monitor.enabled }}
 {{- $_ := set .labels "job" $job }}
-{{- $_ := set . "expr" (regexReplaceAll `(sluice_\w+)(?:\{([^}]*)\})?` .expr (printf `${1}{job=%q,${2}}` $job) | replace ",}" "}") }}
+{{- $_ := set . "expr" (regexReplaceAll `\b(sluice_\w+|up|ALERTS)\b(?:\{([^}]*)\})?` .expr (printf `${1}{job=%q,${2}}` $job) | replace ",}" "}") }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -4,12 +4,15 @@ package daemon
 
 import (
 	"encoding/json"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"sluice/internal/problem"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -71,6 +74,50 @@ func TestAlerts(t *testing.T) {
 		}
 		if !strings.Contains(text, "`"+alert[1]+"`") {
 			t.Errorf("docs/monitoring.md has no row for %s", alert[1])
+		}
+	}
+}
+
+// Each code but advice raises one alert, about when its notice is due. A host has all codes at one severity.
+func TestEveryProblemRaisesAnAlert(t *testing.T) {
+	t.Parallel()
+	type object = map[string]any
+	promtool := smtptest.NeedPeer(t, "promtool")
+	rules, _ := filepath.Abs("../../../../deploy/alerts/sluice.yaml")
+	for _, step := range []time.Duration{time.Minute, time.Hour} { // a day in minutes would take long
+		series, checks := []object{{"series": "sluice_build_info", "values": "1x60"}}, []object{}
+		want := func(at time.Duration, n int, labels string) {
+			checks = append(checks, object{
+				"expr": `count(ALERTS{alertstate="firing",` + labels + `}) or vector(0)`, "eval_time": at.String(),
+				"exp_samples": []object{{"labels": "{}", "value": n}},
+			})
+		}
+		for _, code := range problem.Codes() {
+			p := problem.Merge([]problem.Problem{{Code: code}})[0]
+			if (p.Wait() >= time.Hour) != (step == time.Hour) {
+				continue
+			}
+			for rank, host := range []string{"healthy", "advice", "warning", "critical", "outage"} {
+				if rank <= problem.Advice.Rank() || p.Severity != problem.Advice {
+					series = append(series, object{"series": fmt.Sprintf("sluice_problem_severity{instance=%q,code=%q}", host, code), "values": fmt.Sprint(rank, "x60")})
+				}
+			}
+			ofCode, late := fmt.Sprintf("code=%q", code), p.Wait()+(10*time.Minute).Truncate(step)
+			want(max(0, p.Wait()-step), 0, ofCode)
+			want(late, 0, `instance!~"warning|critical|outage"`)
+			if p.Severity != problem.Advice {
+				want(late, 1, ofCode+`,severity="warning"`)
+				want(late, 2, ofCode+`,severity="critical"`)
+			}
+		}
+		text, _ := json.Marshal(object{
+			"rule_files": []string{rules}, "evaluation_interval": step.String(),
+			"tests": []object{{"interval": step.String(), "input_series": series, "promql_expr_test": checks}},
+		})
+		file := filepath.Join(t.TempDir(), "test.yaml")
+		writeFile(t, file, string(text))
+		if out, err := exec.Command(promtool, "test", "rules", file).CombinedOutput(); err != nil {
+			t.Errorf("%v\n%s", err, out)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestMonitoringNamesRealMetrics(t *testing.T) {
 					t.Errorf("%s: there is no metric %s", file, name)
 					continue
 				}
-				known := append(strings.Split(metricDocs[i].labels, ", "), "le", "instance")
+				known := append(strings.Split(metricDocs[i].labels, ", "), "le", "instance", "job")
 				for _, label := range regexp.MustCompile(`(\w+)(?:=|!=|=~|!~)"`).FindAllStringSubmatch(series[2], -1) {
 					if !slices.Contains(known, label[1]) {
 						t.Errorf("%s: %s has no label %s", file, name, label[1])

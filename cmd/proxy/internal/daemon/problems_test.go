@@ -137,3 +137,18 @@ func TestHostNeedsNoMX(t *testing.T) {
 		}
 	}
 }
+
+func TestSeverityGaugeHasTheWorstCause(t *testing.T) {
+	s := statusPage{last: problem.Merge([]problem.Problem{
+		{Code: problem.ServerDown, Subject: "a"}, {Code: problem.ServerDown, Subject: "b", Severity: problem.Waiting},
+		{Code: problem.Spooling, Cause: "server_down b"}, {Code: problem.MemoryShort, Severity: problem.Advice},
+		{Code: problem.RouteLost}, {Code: problem.PortShared},
+	})}
+	var page strings.Builder
+	s.writeGauges(&page)
+	for code, want := range map[string]int{"feed_old": 0, "spooling": 0, "memory_short": 1, "route_lost": 2, "port_shared": 3, "server_down": 4} {
+		if !strings.Contains(page.String(), fmt.Sprintf("sluice_problem_severity{code=%q} %d\n", code, want)) {
+			t.Errorf("%s is not %d", code, want)
+		}
+	}
+}

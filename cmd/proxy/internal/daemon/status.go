@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/VictoriaMetrics/metrics"
+
 	"sluice/cluster"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/console"
@@ -134,6 +136,15 @@ func (s *statusPage) writeGauges(w io.Writer) {
 	defer s.mu.Unlock()
 	for _, code := range problem.Codes() {
 		writeFlag(w, fmt.Sprintf("sluice_problem{code=%q}", code), slices.ContainsFunc(s.last, func(p problem.Problem) bool { return p.Code == code }))
+	}
+	worst := map[problem.Code]int{}
+	for _, p := range problem.Present(s.last, time.Now().UTC()) {
+		if p.Cause == "" { // so that one fault raises one alert
+			worst[p.Code] = max(worst[p.Code], p.Severity.Rank())
+		}
+	}
+	for _, code := range problem.Codes() {
+		metrics.WriteGaugeUint64(w, fmt.Sprintf("sluice_problem_severity{code=%q}", code), uint64(worst[code]))
 	}
 }
 
