@@ -107,7 +107,7 @@ func (s *story) Then() string {
 		return "Its sender was not told."
 	}
 	if s.Outcome.Rule == "smtp.relay" && s.Outcome.Code/100 == 4 {
-		return "Because of shadow mode, its sender was told to try again."
+		return "Its sender was told to try again."
 	}
 	return "Its sender was told."
 }
