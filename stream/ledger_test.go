@@ -213,11 +213,18 @@ func (h *house) drawTrouble(rt *rapid.T, s scenario) {
 	}
 }
 
-// findBound returns the bound of a scenario without faults: two attempts for each recipient, one to
-// part him from the others and one for his copy, and one for the note of another letter.
+// findBound returns the bound of a scenario without faults. Each recipient may cost two attempts: one to
+// part him from the others, and one for his reply. One who stays deferred costs two more, as his first
+// waits are short. The note of another letter costs one.
 func (s scenario) findBound() (bound int) {
 	for _, l := range s.letters {
-		bound = max(bound, 2*len(l.left))
+		attempts := 2 * len(l.left)
+		for _, who := range l.left {
+			if l.resultFor(who) == "waits" {
+				attempts += 2
+			}
+		}
+		bound = max(bound, attempts)
 	}
 	return bound + min(1, len(s.letters)-1)
 }
