@@ -59,6 +59,7 @@ func TestDomainsGuide(t *testing.T) {
 		{"INSERT INTO domain VALUES ('*' || char(13) || '*', 1), ('@alias.test', 1), (x'62fc2e74657374', 1), ('a.test', 1)", "(" + job + ") 2> said; grep -q 'Skipped.*@alias.test' said", true, 1, "a.test b.test y.test"},
 		{"SELECT 1", job, true, 0, "a.test b.test y.test"},
 		{"DELETE FROM domain WHERE domain NOT IN ('b.test', 'y.test')", "seq 10 >> /etc/sluice/domains.txt; " + job, false, 0, "a.test b.test y.test 1 2 3 4 5 6 7 8 9 10"},
+		{"SELECT 1", "sed -i '6,$d' /etc/sluice/domains.txt; " + job, false, 0, "a.test b.test y.test 1 2"},
 		{"SELECT 1", "./sluice-domains --force", true, 1, "b.test y.test"},
 		{"DELETE FROM domain", job, false, 0, "b.test y.test"},
 		{"DROP TABLE domain", job, false, 0, "b.test y.test"},
