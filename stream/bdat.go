@@ -123,7 +123,7 @@ func (tx *transaction) takeChunk(p []byte, final bool) {
 	m.pieces = append(m.pieces[:0], p)
 	// BDAT counts octets, so a bare CR or LF cannot end the message, and a server that supports
 	// BDAT gets the content unchanged.
-	if m.state != draining {
+	if m.state != draining && !m.rewriting {
 		m.keepsBare = tx.dest.Chunks()
 	}
 	if m.liner.Faults.Bare() && !m.rewriting && !m.keepsBare {

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 
@@ -234,7 +235,7 @@ func (tx *transaction) giveTurn(batch *noteBatch, i int, t turn, least int) {
 	}
 	key := tx.findAwaitedKey(i)
 	tx.changeWait(batch, tx.tenant, &tx.to[i], func(w wait) wait {
-		w.hold = key
+		w.hold = cmp.Or(key, w.hold) // an attempt may end before the message is known
 		return w.again(t, least)
 	})
 }
