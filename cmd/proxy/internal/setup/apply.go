@@ -21,9 +21,9 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	case p.weighRisks(): // the server should not leave its port then
 		p.problems = append(p.problems, p.formatRisks())
 	case len(p.move) > 0:
-		p.failf("Port 25 still belongs to Postfix, whose settings setup does not change. Move it:\n%s%s", formatCommands(p.move...), p.describeLocalMail())
+		p.failf("Port 25 still belongs to Postfix, whose settings setup does not change.\n%s\nPostfix has to leave port 25 first. Move it:\n%s", p.formatChanges(), formatCommands(p.move...))
 	case p.eximHasPort:
-		p.failf("Port 25 still belongs to Exim. Move it as in %s.", eximGuide)
+		p.failf("Port 25 still belongs to Exim.\n%s\nMove Exim as in %s.", p.formatChanges(), eximGuide)
 	}
 	if len(p.problems) > 0 {
 		return p.explain(strings.Join(p.problems, "\n"), "Nothing was changed.")

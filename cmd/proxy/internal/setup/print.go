@@ -27,7 +27,7 @@ func (p *Plan) Propose(out io.Writer) error {
 			fmt.Fprintln(out, `"sluice dovecot add" installs Junk filing and Junk learning.`)
 		}
 		if len(p.move) > 0 {
-			fmt.Fprintln(out, p.formatMove()+p.describeLocalMail())
+			fmt.Fprint(out, p.formatChanges(), p.formatMove())
 		}
 		if p.llm != nil {
 			return p.llm.Propose(out)
@@ -73,8 +73,11 @@ func (p *Plan) Propose(out io.Writer) error {
 }
 
 func (p *Plan) formatChanges() string {
-	const shadow = "Sluice starts in shadow mode, where no verdict rejects mail."
-	return "\nWhat will change for mail:\n- " + strings.Join(append([]string{shadow}, p.changes...), "\n- ") + "\n"
+	changes := p.changes
+	if !p.isWritten { // else protection may be on
+		changes = append([]string{"Sluice starts in shadow mode, where no verdict rejects mail."}, changes...)
+	}
+	return "\nWhat will change for mail:\n- " + strings.Join(changes, "\n- ") + "\n"
 }
 
 func (p *Plan) formatMove() string {

@@ -88,3 +88,21 @@ func TestStepsFollowAnInterruptedLearning(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestChangesStandAboveEveryMove(t *testing.T) {
+	h := newHost(t)
+	a := Answers{Domains: []string{"y.test"}}
+	check := func(apply, isNew bool) {
+		t.Helper()
+		h.installPostfix("")
+		above, _, hasMove := strings.Cut(fmt.Sprint(h.setup(a, apply, "")), "postconf -Me")
+		if wantWords(t, above, "What will change for mail:", "- Programs"); !hasMove || strings.Contains(above, "starts in shadow mode") != isNew {
+			t.Error(above)
+		}
+	}
+	check(true, true)
+	h.movePostfix(h.server)
+	h.mustSetup(a, true, "")
+	check(true, false) // a mail stack has restored its files
+	check(false, false)
+}
