@@ -13,7 +13,6 @@ import (
 	"sluice/config"
 	"sluice/dns"
 	"sluice/filter/literal"
-	"sluice/internal/cluster/hostaddr"
 	"sluice/internal/filter/llm"
 	"sluice/internal/problem/notice"
 	"sluice/internal/store/storewatch"
@@ -143,7 +142,7 @@ func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 		r := model.Check(a.ctx)
 		show(r, r.Works)
 	}
-	for _, w := range l.CheckExchangers(a.ctx, resolver, hostaddr.IsLocal) {
+	for _, w := range l.CheckExchangers(a.ctx, resolver) {
 		show(w, w.Works)
 	}
 	for _, r := range l.CheckTLSPolicies(a.ctx, resolver) {

@@ -13,6 +13,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/auth"
+	"sluice/internal/cluster/hostaddr"
 	"sluice/internal/mail/dnsname"
 	"sluice/policy"
 )
@@ -25,14 +26,13 @@ type ExchangerWarning struct {
 	Domain  string `json:"domain"`
 	Works   bool   `json:"works"` // always: mail still flows, and the MX may be about to change
 	Warning string `json:"warning"`
-	Host    string `json:"-"` // the other MX and its addresses; "": the DNS does not answer
 }
 
 func (w ExchangerWarning) String() string { return "MX of " + w.Domain + ": warning: " + w.Warning }
 
 // CheckExchangers warns of each MX of a routed domain that is neither this host, another pod, nor in auth.exempt.
 // If it passes mail on to us, SPF and DNS lists judge it instead of the senders.
-func (l *Loaded) CheckExchangers(ctx context.Context, resolver auth.Resolver, isLocal func(netip.Addr) bool) []ExchangerWarning {
+func (l *Loaded) CheckExchangers(ctx context.Context, resolver auth.Resolver) []ExchangerWarning {
 	var domains []string
 	for _, r := range l.Routes {
 		if l.Auth.Enabled && !r.MX { // else the MX records name the servers behind us
@@ -43,7 +43,7 @@ func (l *Loaded) CheckExchangers(ctx context.Context, resolver auth.Resolver, is
 	if len(domains) == 0 {
 		return nil
 	}
-	c := exchangerCheck{resolver: resolver, l: l, isLocal: isLocal}
+	c := exchangerCheck{resolver: resolver, l: l}
 	c.own, _ = LookUpHost(ctx, c.resolver, string(l.Hostname)) // behind NAT these are not local
 	for _, peer := range l.Cluster.Peers {
 		if host, _, err := net.SplitHostPort(peer); err == nil {
@@ -72,18 +72,17 @@ func (l *Loaded) CheckExchangers(ctx context.Context, resolver auth.Resolver, is
 type exchangerCheck struct {
 	resolver auth.Resolver
 	l        *Loaded
-	isLocal  func(netip.Addr) bool
 	own      []netip.Addr // of our host name, and of cluster.peers
 }
 
 func (c *exchangerCheck) checkDomain(ctx context.Context, domain string) (found []ExchangerWarning) {
-	warn := func(host, format string, args ...any) {
-		found = append(found, ExchangerWarning{domain, true, fmt.Sprintf(format, args...), host})
+	warn := func(format string, args ...any) {
+		found = append(found, ExchangerWarning{domain, true, fmt.Sprintf(format, args...)})
 	}
 	name, _ := policy.NormalDomain(domain)
 	records, err := c.resolver.LookupMX(ctx, name)
 	if IsUnanswered(err) {
-		warn("", "not checked, as the DNS does not answer")
+		warn("not checked, as the DNS does not answer")
 	}
 	for _, mx := range records {
 		host := strings.TrimSuffix(mx.Host, ".")
@@ -92,17 +91,16 @@ func (c *exchangerCheck) checkDomain(ctx context.Context, domain string) (found 
 		}
 		addresses, err := LookUpHost(ctx, c.resolver, host)
 		if strangers := slices.DeleteFunc(addresses, c.isTrusted); len(strangers) > 0 {
-			other := fmt.Sprint(host, " ", strangers)
-			warn(other, "%s is neither this host nor in auth.exempt; if it passes mail on to this host, add the addresses from which it does, or honest mail is rejected as forged", other)
+			warn("%s %v is neither this host nor in auth.exempt; if it passes mail on to this host, add the addresses from which it does, or honest mail is rejected as forged", host, strangers)
 		} else if IsUnanswered(err) {
-			warn("", "%s is not checked, as the DNS does not answer", host)
+			warn("%s is not checked, as the DNS does not answer", host)
 		}
 	}
 	return found
 }
 
 func (c *exchangerCheck) isTrusted(a netip.Addr) bool {
-	return filter.Within(c.l.Auth.Exempt, a) || slices.Contains(c.own, a) || c.isLocal(a)
+	return filter.Within(c.l.Auth.Exempt, a) || slices.Contains(c.own, a) || hostaddr.IsLocal(a)
 }
 
 // LookUpHost returns the addresses of a host.

@@ -70,8 +70,10 @@ func (p *Plan) checkRecords(ctx context.Context, l *assemble.Loaded, exchangers 
 	var faults []string
 	for _, r := range l.CheckTLSPolicies(ctx, p.resolver) {
 		isPolicy := r.Record == "MTA-STS"
-		if isPolicy && r.State == tlspolicy.Unknown && !isOwnConfig && p.mayBreakPolicy(ctx, r.Name) {
-			r.Works, r.Problem = false, "the policy cannot be read, and may make senders reject a self-signed certificate"
+		if isPolicy && r.State == tlspolicy.Unknown && !isOwnConfig {
+			if breaks, _ := p.mayBreakPolicy(ctx, r.Name); breaks { // r tells of a failure
+				r.Works, r.Problem = false, "the policy cannot be read, and may make senders reject a self-signed certificate"
+			}
 		}
 		if !p.stores() && p.answers.TLSCert == "" && !isOwnConfig {
 			r.Publish = "" // each start makes another key

@@ -66,7 +66,7 @@ func TestPlanEndsWithTheChanges(t *testing.T) {
 	a := Answers{Domains: []string{"y.test"}}
 	_, end, _ := strings.Cut(h.mustSetup(a, false, ""), "What will change for mail:")
 	changes, _, hasCommands := strings.Cut(end, "Postfix has to leave")
-	if wantWords(t, changes, "another MX: backup.test [203.0.113.25].", "cannot be listed", "keep localhost:25"); !hasCommands || strings.Contains(end, "Note:") {
+	if wantWords(t, changes, "another MX: backup.test [203.0.113.25] for other.test.", "cannot be listed", "keep localhost:25"); !hasCommands || strings.Contains(end, "Note:") {
 		t.Error(end)
 	}
 	line := strings.Replace(regexp.MustCompile(`auth: .*`).FindString(changes), "ADDRESS", "203.0.113.25", 1)

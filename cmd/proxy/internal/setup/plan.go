@@ -14,8 +14,6 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/dns"
@@ -116,8 +114,8 @@ func NewPlan(ctx context.Context, h *Host, a Answers, toApply bool, in io.Reader
 	p.checkFiles()
 	p.checkPorts(ctx)
 	p.checkInstances()
-	p.checkExchangers(ctx)
 	p.checkPromises(ctx)
+	p.checkDomains(ctx)
 	p.checkMilter()
 	return p, nil
 }
@@ -196,12 +194,7 @@ func (p *Plan) findServer(ctx context.Context, exchangers []*net.MX) {
 		if err != nil {
 			continue
 		}
-		addresses, _ := p.resolver.LookupHost(ctx, name) // the probe says what is wrong with it
-		isOwn := name == a.Hostname || p.postfix != nil && name == p.postfix.settings["myhostname"]
-		for _, address := range addresses {
-			isOwn = isOwn || slices.Contains(p.host.Addresses, address)
-		}
-		if isOwn {
+		if _, isOwn, _ := p.lookUpExchanger(ctx, name); isOwn { // the probe says what is wrong with it
 			own = append(own, name)
 		} else {
 			others = append(others, name)
@@ -374,44 +367,31 @@ func probeEngine(ctx context.Context, kind, address string) error {
 	return nil
 }
 
+const (
+	certificateRemedy = "Name the certificate that senders expect with --tls-cert FILE --tls-key FILE."
+	brokenPolicy      = "%s has an MTA-STS policy, so senders may reject a self-signed certificate. " + certificateRemedy + " Or use --acme=yes."
+)
+
 // checkPromises looks for records by which senders would refuse a new key. Apply checks these in full, but by then the
 // mail server has left its port, and a certificate from ACME is not there yet.
 func (p *Plan) checkPromises(ctx context.Context) {
-	if p.isWritten || p.answers.TLSCert != "" {
+	if !p.isMX || p.isWritten || p.answers.TLSCert != "" {
 		return
 	}
-	const remedy = "Name the certificate that senders expect with --tls-cert FILE --tls-key FILE."
-	if records, authentic, _ := p.resolver.LookupTLSA(ctx, p.hostname, 25); p.isMX && authentic && len(records) > 0 && !p.host.has(tlsKey) {
-		p.failf("%s has a TLSA record, so senders that check it would reject a new key. %s", p.hostname, remedy)
+	if records, authentic, _ := p.resolver.LookupTLSA(ctx, p.hostname, 25); authentic && len(records) > 0 && !p.host.has(tlsKey) {
+		p.failf("%s has a TLSA record, so senders that check it would reject a new key. %s", p.hostname, certificateRemedy)
 	}
-	breaks := make([]bool, len(p.domains))
-	var asking errgroup.Group
-	asking.SetLimit(16)
-	for i, domain := range p.domains {
-		asking.Go(func() error {
-			breaks[i] = p.mayBreakPolicy(ctx, domain)
-			return nil
-		})
-	}
-	_ = asking.Wait() // none fails
-	for i, domain := range p.domains {
-		say := p.changef
-		switch {
-		case !breaks[i]:
-			continue
-		case p.isMX && slices.Contains(p.answers.Domains, domain):
-			say = p.failf
-		case p.isMX && len(p.move) > 0: // Postfix may list a domain whose mail goes elsewhere
-			say = p.riskf
+	for _, domain := range p.answers.Domains {
+		if breaks, _ := p.mayBreakPolicy(ctx, domain); breaks { // checkDomains reports a failure
+			p.failf(brokenPolicy, domain)
 		}
-		say("%s has an MTA-STS policy, so senders may reject a self-signed certificate. %s Or use --acme=yes.", domain, remedy)
 	}
 }
 
 // mayBreakPolicy reports whether the certificate is self-signed although the domain announces an MTA-STS policy.
-func (p *Plan) mayBreakPolicy(ctx context.Context, domain string) bool {
-	texts, _ := p.resolver.LookupTXT(ctx, "_mta-sts."+domain) // the full check reports a failure
-	return p.isSelfSigned() && slices.ContainsFunc(texts, func(t string) bool { return strings.HasPrefix(t, "v=STSv1") })
+func (p *Plan) mayBreakPolicy(ctx context.Context, domain string) (bool, error) {
+	texts, err := p.resolver.LookupTXT(ctx, "_mta-sts."+domain)
+	return p.isSelfSigned() && slices.ContainsFunc(texts, func(t string) bool { return strings.HasPrefix(t, "v=STSv1") }), err
 }
 
 // checkAccess finds the groups with which the service can use other programs' sockets and files.

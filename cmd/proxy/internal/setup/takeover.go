@@ -1,17 +1,14 @@
 package setup
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"net/netip"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
-	"sluice/config"
 	"sluice/internal/mail/bounce"
 	"sluice/stream/upstream"
 	"sluice/stream/wire"
@@ -80,27 +77,6 @@ func (p *Plan) checkTakeover(ctx context.Context) {
 	if reply, _ := p.offer(ctx, s, foreigner, relayTries); reply.Class() == 2 { // only refusals use up the tries
 		p.riskf("The mail server %s would relay for Sluice, and learns no sender's address. So it would trust all mail, and skip its checks. "+
 			"Let it accept XCLIENT or the PROXY protocol there, or take this host out of the networks that it trusts. For Exim, see %s.", s.Address, eximGuide)
-	}
-}
-
-// checkExchangers names the domains' other MX hosts, unless the MX records have yet to be replaced by this host's.
-func (p *Plan) checkExchangers(ctx context.Context) {
-	draft, err := loadDraft("")
-	if err != nil || p.isWritten || !p.isMX && !p.host.isOwn(p.server.Address) {
-		return
-	}
-	draft.Hostname, draft.Routes = config.HostName(p.hostname), []config.Route{{Domains: p.domains}}
-	isLocal := func(a netip.Addr) bool { return slices.Contains(p.host.Addresses, a) }
-	var hosts, exempt []string
-	for _, w := range draft.CheckExchangers(ctx, p.resolver, isLocal) {
-		hosts = appendNew(hosts, cmp.Or(w.Host, "perhaps one for which the DNS does not answer"))
-	}
-	for _, network := range draft.Auth.Exempt { // a list in the file replaces these
-		exempt = append(exempt, strconv.Quote(network.String()))
-	}
-	if len(hosts) > 0 {
-		p.changef("Your domains have another MX: %s. If it passes mail on to this host, as a backup MX does, honest mail is rejected as forged once protection is on. "+
-			"Before that, add this to %s, with the address from which it sends:\n    auth: {exempt: [\"ADDRESS\", %s]}", strings.Join(hosts, ", "), ConfigFile, strings.Join(exempt, ", "))
 	}
 }
 
