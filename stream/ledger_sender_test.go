@@ -28,6 +28,8 @@ func (h habit) size(l *letter) string {
 	switch h.sizes {
 	case "none":
 		return ""
+	case "growing": // so each letter declares what the next one did an attempt before
+		return fmt.Sprintf(" SIZE=%d", len(l.content)+l.attempts)
 	case "other":
 		return fmt.Sprintf(" SIZE=%d", len(l.content)+100*len(l.history))
 	}

@@ -176,6 +176,9 @@ func knownScenarios() map[string]scenario {
 		"two names wait, without pipelining": {
 			letters: []*letter{{bad: true, large: true, left: to("tag alias-tag deliver")}}, how: habit{most: 100}, bound: 3,
 		},
+		"a size that another letter has declared": {
+			letters: []*letter{{bad: true, left: to("reject deliver")}, {bad: true, left: to("reject")}}, how: habit{most: 100, pipelined: true, sizes: "growing"},
+		},
 		"two names of a mailbox": {
 			letters: []*letter{{bad: true, left: to("quarantine alias-quarantine deliver")}}, how: data, bound: 1,
 		},

@@ -122,11 +122,19 @@ func readDetour(text string) (d detour, err error) {
 	return d, err
 }
 
+// bindsSuffix ends a wait that binds. Older pods ignore it, or take it for a key that nobody releases.
+const bindsSuffix = " binds"
+
 func writeWait(w wait) string {
-	return strings.TrimSuffix(fmt.Sprintf("%d %d %d %s", w.turn, w.left, w.most, w.hold), " ")
+	text := strings.TrimSuffix(fmt.Sprintf("%d %d %d %s", w.turn, w.left, w.most, w.hold), " ")
+	if w.binds {
+		text += bindsSuffix
+	}
+	return text
 }
 
 func readWait(text string) (w wait, err error) {
+	text, w.binds = strings.CutSuffix(text, bindsSuffix)
 	_, err = fmt.Sscan(text, &w.turn, &w.left, &w.most)
 	if fields := strings.Fields(text); len(fields) > 3 { // older pods write and read three fields
 		w.hold = fields[3]

@@ -27,7 +27,7 @@ func TestNotesAsText(t *testing.T) {
 			t.Errorf("%+v became %+v, %v", d, got, err)
 		}
 	}
-	for _, w := range []wait{{getsIt, 0, 1, ""}, {isDeferred, 8, 8, "0123456789abcdef"}} {
+	for _, w := range []wait{{}, {getsIt, 0, 1, "", true}, {isDeferred, 8, 8, "0123456789abcdef", false}, {hasReleased, 1, 1, "0123", true}} {
 		if got, err := readWait(writeWait(w)); err != nil || got != w {
 			t.Errorf("%+v became %+v, %v", w, got, err)
 		}

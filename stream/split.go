@@ -60,6 +60,10 @@ type wait struct {
 	// hold is the key of the held message whose release ends the wait, else empty. Pods up to 0.9.0
 	// write only its beginning.
 	hold string
+	// binds means that whoever borrows this wait has to sit it out. Otherwise he is excused after one attempt, by an
+	// empty note for his size. But another message may come with that size, and so escape its own wait. So the wait
+	// that follows an excuse binds, or two messages with changing sizes could keep each other back for ever.
+	binds bool
 }
 
 // A waitSource says which note a recipient's wait was read from.
@@ -82,17 +86,11 @@ const maxWaits = 8
 // recipients who are deferred for days could take turns and leave none to a third.
 func (w wait) again(t turn, least int) wait {
 	if least == 0 {
-		return wait{t, 0, w.most, w.hold}
+		return wait{t, 0, w.most, w.hold, w.binds}
 	}
 	most := max(least, min(w.most+1, maxWaits))
 	least = max(least, (most+1)/2)
-	return wait{t, least + rand.IntN(most-least+1), most, w.hold}
-}
-
-// countDown returns the wait that is left after an attempt.
-func (w wait) countDown() wait {
-	w.left = max(0, w.left-1)
-	return w
+	return wait{t, least + rand.IntN(most-least+1), most, w.hold, w.binds}
 }
 
 // split defers the message, so that its recipients come separately at the next attempts, in the
@@ -141,7 +139,13 @@ func (tx *transaction) countWait(notes prefetched, batch *noteBatch, a *ask) {
 		}
 	}
 	if a.wait.left > 0 || a.waitFrom == borrowedNote {
-		tx.changeWait(batch, a.tenant, &a.recipient, wait.countDown)
+		latest := a.wait
+		latest.left = max(0, latest.left-1)
+		own := latest
+		if a.waitFrom == borrowedNote && !latest.binds {
+			own = wait{}
+		}
+		tx.setWait(batch, a.tenant, a.To, own, latest)
 	}
 	tx.noted = append(tx.noted, a.recipient)
 }
@@ -230,30 +234,30 @@ func (tx *transaction) endTurns() {
 
 // giveTurn notes that the i-th recipient has the turn t, after at least so many attempts.
 func (tx *transaction) giveTurn(batch *noteBatch, i int, t turn, least int) {
-	if t == getsIt && least == 0 && tx.to[i].waitFrom == noNote {
+	to := &tx.to[i]
+	if t == getsIt && least == 0 && to.waitFrom == noNote {
 		return // no note says the same, and a circular has thousands of such recipients
 	}
-	key := tx.findAwaitedKey(i)
-	tx.changeWait(batch, tx.tenant, &tx.to[i], func(w wait) wait {
-		w.hold = cmp.Or(key, w.hold) // an attempt may end before the message is known
-		return w.again(t, least)
-	})
+	latest := to.wait.again(t, least)
+	latest.hold = cmp.Or(tx.findAwaitedKey(i), latest.hold) // an attempt may end before the message is known
+	own := latest
+	own.binds = false
+	if wasExcused := to.waitFrom == ownNote && to.wait == (wait{}); wasExcused {
+		latest.binds, latest.left = true, min(latest.left, 1)
+	}
+	tx.setWait(batch, tx.tenant, to.To, own, latest)
 }
 
-// notesPerWait is the number of notes that changeWait writes.
+// notesPerWait is the number of notes that setWait writes.
 const notesPerWait = 2
 
-// changeWait stores a recipient's changed wait, for this size and for any. The note for this size
-// takes nothing over from a borrowed one, so a message that keeps its size borrows only once.
-func (tx *transaction) changeWait(batch *noteBatch, tenant string, r *recipient, change func(wait) wait) {
-	latest := change(r.wait)
-	own := latest
-	if r.waitFrom == borrowedNote {
-		own = change(wait{})
-	}
+// setWait stores a recipient's wait for the declared size, and the latest for any size.
+func (tx *transaction) setWait(batch *noteBatch, tenant string, to wire.Path, own, latest wait) {
 	turns, net := &tx.session.server.turns, tx.session.net
-	turns.rememberIn(batch, tx.turnSubject(tenant, r.To, tx.mail.Size), net, own, retryLife)
-	turns.rememberIn(batch, tx.turnSubject(tenant, r.To, anySize), net, latest, retryLife)
+	turns.rememberIn(batch, tx.turnSubject(tenant, to, tx.mail.Size), net, own, retryLife)
+	if tx.mail.Size != anySize {
+		turns.rememberIn(batch, tx.turnSubject(tenant, to, anySize), net, latest, retryLife)
+	}
 }
 
 // anySize stands for any declared size, or for none.
