@@ -27,12 +27,12 @@ const distrustSpan = 10 * time.Minute
 func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*session, *dialError) {
 	addrs, fault := p.reachable(limited, pl, r)
 	if fault != nil {
-		p.dialled(pl.route.Name, fault.result)
+		p.dialled(ctx, pl.route.Name, fault.result)
 		return nil, elsewhere(fault)
 	}
 	dane, fault := p.dane(limited, pl)
 	if fault != nil {
-		p.dialled(pl.route.Name, fault.result)
+		p.dialled(ctx, pl.route.Name, fault.result)
 		return nil, r.far.explain(pl, elsewhere(fault))
 	}
 	var why *dialError
@@ -40,13 +40,13 @@ func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*ses
 		r.far.allotPatience(len(addrs), r.deadline)
 		u, fault := p.dialAddress(limited, pl, r, addr, dane)
 		if fault == nil {
-			p.dialled(pl.route.Name, dialOK)
+			p.dialled(ctx, pl.route.Name, dialOK)
 			pl.good.Store(&addr)
 			u.spent = addr.Is6() && pl.prefersIPv4() // so that the next message tries IPv4 again
 			u.bind(ctx)
 			return u, nil
 		}
-		p.dialled(pl.route.Name, fault.result)
+		p.dialled(ctx, pl.route.Name, fault.result)
 		r.far.noteFault(fault)
 		if why == nil || moreTelling(&fault.ReplyError, &why.ReplyError) {
 			why = fault
@@ -68,7 +68,7 @@ func (p *Servers) dialAddress(ctx context.Context, pl *pool, r *request, addr ne
 		if offer, again = pl.nextOffer(offer, fault); !again || ctx.Err() != nil {
 			return nil, fault
 		}
-		p.dialled(pl.route.Name, dialTLS)
+		p.dialled(ctx, pl.route.Name, dialTLS)
 	}
 }
 

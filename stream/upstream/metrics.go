@@ -1,6 +1,8 @@
 package upstream
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"sync"
 
@@ -82,9 +84,12 @@ func (l *routeLabels) of(route string, result dialResult) string {
 }
 
 // dialled counts an attempt to open a session.
-func (p *Servers) dialled(route string, result dialResult) {
+func (p *Servers) dialled(ctx context.Context, route string, result dialResult) {
 	if p.relay != nil { // strangers' servers fail all the time, which must raise no alert
 		relayDials[result].Inc()
+		return
+	}
+	if result != dialOK && errors.Is(ctx.Err(), context.Canceled) { // we gave up, which says nothing about the server
 		return
 	}
 	metrics.GetOrCreateCounter(`sluice_upstream_dial_total{route="` + p.labels.of(route, result) + `",result="` + string(result) + `"}`).Inc()
