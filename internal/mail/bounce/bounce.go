@@ -6,6 +6,7 @@
 package bounce
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -70,8 +71,15 @@ func IsNoMailbox(r wire.Reply, at Stage) bool {
 }
 
 // AcceptsDomain reports whether the reply to RCPT for a domain's postmaster shows that the server takes that domain's
-// mail. "No such mailbox" does, as many domains have no postmaster.
-func AcceptsDomain(r wire.Reply) bool { return r.Class() == 2 || IsNoMailbox(r, AtRCPT) }
+// mail. "No such mailbox" does, as many domains have no postmaster, unless it speaks of relaying or of the domain.
+func AcceptsDomain(r wire.Reply) bool {
+	words := wordsOf(placeOfMailbox.ReplaceAllString(r.Text, ""))
+	isAboutDomain := r.Enhanced == "5.1.2" || strings.Contains(words, " relay") || strings.Contains(words, " domain")
+	return r.Class() == 2 || IsNoMailbox(r, AtRCPT) && !isAboutDomain
+}
+
+// placeOfMailbox matches words that only say where a mailbox is missing. That includes the names of hosts.
+var placeOfMailbox = regexp.MustCompile(`(?i)relay recipient table|\b(in|at) this domain|\S+\.\w\S*`)
 
 // wordsOf returns the words of a text in lower case, each between two spaces. It leaves out addresses, which
 // the client has chosen.

@@ -7,6 +7,26 @@ import (
 	"sluice/stream/wire"
 )
 
+func TestAcceptsDomain(t *testing.T) {
+	for line, want := range map[string]bool{
+		"5.4.1 Relay Access Denied":                        false,
+		"5.1.2 Bad destination system":                     false,
+		"5.0.0 No such domain at this location":            false,
+		"5.1.1 Domain not hosted here":                     false,
+		"5.1.1 Unknown recipient domain.":                  false,
+		"5.1.1 User unknown in relay recipient table":      true,
+		"5.4.1 Recipient address rejected: Access denied":  true,
+		"5.0.0 Unrouteable address":                        true,
+		"5.1.1 No such user in this domain":                true,
+		"5.1.1 <a@domain.test> is unknown at relay.y.test": true,
+	} {
+		enhanced, text, _ := strings.Cut(line, " ")
+		if got := AcceptsDomain(wire.Reply{Code: 550, Enhanced: enhanced, Text: text}); got != want {
+			t.Errorf("%s: %v", line, got)
+		}
+	}
+}
+
 func TestIsNoMailbox(t *testing.T) {
 	for _, c := range []struct {
 		code           int

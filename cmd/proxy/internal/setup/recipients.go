@@ -112,7 +112,7 @@ func offerPostmasters(ctx context.Context, servers *upstream.Servers, settings *
 			}
 			return append(found, RecipientProblem{server, to, refusal == "", text})
 		}
-		if bounce.AcceptsDomain(reply) {
+		if reply.Class() == 2 || bounce.IsNoMailbox(reply, bounce.AtRCPT) {
 			continue
 		}
 		provider := hosted.Find(server, d.route.TLSName)

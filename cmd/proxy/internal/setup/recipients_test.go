@@ -59,6 +59,7 @@ func TestCheckQuotesRefusals(t *testing.T) {
 		{"MAIL", "421 4.7.0 Not you", "Not you", true},
 		{"RCPT", "550 5.4.1 Recipient address rejected: Access denied", "", true},
 		{"RCPT", "550 No such user", "", true},
+		{"RCPT", "550 5.1.1 The domain has no such address", "", true},
 		{"RCPT", "", "", true},
 	} {
 		got, _ := checkRecipients(t, startRefusing(t, c.at, c.reply).Addr(), "")
