@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/internal/filter/sender"
+	"sluice/internal/mail/inquiry"
 	"sluice/policy"
 	"sluice/stream/upstream"
 	"sluice/stream/wire"
@@ -21,13 +22,12 @@ func (s *Server) Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox) w
 		// As for our own mail. Anybody can make us ask, by the sign-in page, and refusals would get our real address banned.
 		asker = &upstream.Client{Addr: thisHost, Local: thisHost}
 	}
-	server := s.servers.Deliver(&s.Setup().Servers, rt, wire.Mail{Size: -1}, asker)
-	defer server.Close()
-	replies, err := server.Open(ctx, []wire.Rcpt{{To: wire.PathOf(to.Local, to.Domain)}})
-	if err != nil {
-		return wire.ReplyFor(err)
+	series := inquiry.From(ctx)
+	if series == nil {
+		series = new(inquiry.Series)
+		defer series.Close()
 	}
-	return replies[0]
+	return series.Offer(ctx, rt, to, s.servers.Deliver(&s.Setup().Servers, rt, wire.Mail{Size: -1}, asker))
 }
 
 // Deliver delivers a message that this installation has written. Like other mail, it goes

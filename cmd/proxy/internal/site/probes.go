@@ -11,6 +11,7 @@ import (
 
 	"sluice/internal/mail/bounce"
 	"sluice/internal/mail/dnsname"
+	"sluice/internal/mail/inquiry"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
@@ -19,10 +20,19 @@ import (
 )
 
 const (
-	probeWait = 2 * time.Second // for all probes of one test
-	maxProbes = 100             // in one test; Postfix slows down after a hundred
+	probeWait  = 2 * time.Second // for all probes of one test
+	maxDomains = 20              // in one test
+	// Servers limit a client's connections and messages per minute, and mail needs most of them.
+	maxSessions, sessionSpan = 6, time.Minute
 	// By default, fail2ban bans a host at its fifth refusal in ten minutes.
 	maxRefusals, refusalSpan = 4, 10 * time.Minute
+)
+
+// Why a domain was not tested.
+const (
+	whyRefusals = "more failed tests could get this host banned there. Test again in ten minutes"
+	whySessions = "more connections could exceed its rate limit. Test again in a minute"
+	whyLate     = "the test ends after two seconds"
 )
 
 // A probe asks one server for the postmaster of one domain.
@@ -39,13 +49,46 @@ type probeReply struct {
 	at     time.Time
 }
 
-// probeReplies has those of the last refusalSpan, by server and in order.
-type probeReplies struct {
-	mu sync.Mutex
-	of map[string][]probeReply
+// probeHistory has what tests have lately cost each server.
+type probeHistory struct {
+	mu       sync.Mutex
+	of       map[string][]probeReply // of the last refusalSpan, in order
+	sessions map[string]int          // of the last sessionSpan
 }
 
-func (m *probeReplies) add(p probe, r wire.Reply) {
+// takeSession counts a new session for a probe. It returns false if the server has had its share.
+func (m *probeHistory) takeSession(p probe) bool {
+	server := p.server
+	if p.route.MX {
+		server = "MX" // many domains may have the same one
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.sessions[server] >= maxSessions {
+		return false
+	}
+	if m.sessions == nil {
+		m.sessions = map[string]int{}
+	}
+	m.sessions[server]++
+	time.AfterFunc(sessionSpan, func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if m.sessions[server]--; m.sessions[server] == 0 {
+			delete(m.sessions, server)
+		}
+	})
+	return true
+}
+
+// listRecent returns a copy of a server's replies.
+func (m *probeHistory) listRecent(server string) []probeReply {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Clone(m.of[server])
+}
+
+func (m *probeHistory) add(p probe, r wire.Reply) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.of == nil {
@@ -69,7 +112,7 @@ func (s *Site) ask(ctx context.Context, p probe) wire.Reply {
 		to.Domain = "" // every server takes that (RFC 5321 section 4.5.1)
 	}
 	r := s.Parts.Server.Ask(ctx, p.route, to)
-	if !isUnanswered(r) || ctx.Err() != nil { // a tarpit delays its refusals
+	if !isUnanswered(r) {
 		s.probed.add(p, r)
 	}
 	return r
@@ -82,12 +125,11 @@ func isUnanswered(r wire.Reply) bool {
 
 // askSparingly is ask within the limits. If there is no reply, it says why. It does not ask again for a missing
 // postmaster, nor for a reply that has come since the test began.
-func (s *Site) askSparingly(ctx context.Context, p probe, began time.Time) (r wire.Reply, whyNot string) {
-	s.probed.mu.Lock()
-	recent, refusals := s.probed.of[p.server], 0
-	s.probed.mu.Unlock()
-	for _, old := range slices.Backward(recent) {
-		if old.domain == p.domain && old.tls == p.route.TLS && (old.at.After(began) || bounce.IsNoMailbox(old.Reply, bounce.AtRCPT)) {
+func (s *Site) askSparingly(ctx context.Context, series *inquiry.Series, p probe, began time.Time) (r wire.Reply, whyNot string) {
+	refusals := 0
+	for _, old := range slices.Backward(s.probed.listRecent(p.server)) {
+		isMissing := old.Class() == 5 && bounce.AcceptsDomain(old.Reply)
+		if old.domain == p.domain && old.tls == p.route.TLS && (old.at.After(began) || isMissing) {
 			return old.Reply, ""
 		}
 		if old.Class() != 2 {
@@ -95,10 +137,17 @@ func (s *Site) askSparingly(ctx context.Context, p probe, began time.Time) (r wi
 		}
 	}
 	if refusals >= maxRefusals {
-		return r, "more failed tests could get this host banned there. Test again in ten minutes"
+		return r, whyRefusals
 	}
-	if r = s.ask(ctx, p); ctx.Err() != nil {
-		return wire.Reply{}, "the test ends after two seconds"
+	isOpen := series.IsOpenFor(p.route)
+	if !isOpen && !s.probed.takeSession(p) {
+		return r, whySessions
+	}
+	switch r = s.ask(inquiry.With(ctx, series), p); {
+	case ctx.Err() != nil:
+		return r, whyLate
+	case isOpen && (r.Code == 452 || isUnanswered(r)):
+		return r, "it takes no more recipients at once"
 	}
 	return r, ""
 }
@@ -132,7 +181,7 @@ func (s *Site) TestDomains(ctx context.Context, t backend.DomainTest) []string {
 
 // planProbes returns the probes of a test, and sentences about the domains that have none.
 func (s *Site) planProbes(ctx context.Context, t backend.DomainTest) (byServer map[string][]probe, leftOut []string) {
-	state, byServer, count := s.State(), map[string][]probe{}, 0
+	state, byServer := s.State(), map[string][]probe{}
 	var domains []string
 	for _, owner := range t.Owners {
 		domains = append(domains, s.routedDomains(state, owner)...)
@@ -142,10 +191,9 @@ func (s *Site) planProbes(ctx context.Context, t backend.DomainTest) (byServer m
 	for i, domain := range domains {
 		add := func(server string, route *policy.Route) {
 			byServer[server] = append(byServer[server], probe{server, domain, route})
-			count++
 		}
 		switch route := state.Setup.Policy.Route(domain); {
-		case count >= maxProbes:
+		case i >= maxDomains:
 			return byServer, append(leftOut, "Not tested, as there are too many domains: "+nameFirst(domain, len(domains)-i)+".")
 		case strings.HasPrefix(domain, dnsname.AnyLabel):
 			leftOut = []string{"Wildcard domains were not tested."}
@@ -169,9 +217,11 @@ func (s *Site) planProbes(ctx context.Context, t backend.DomainTest) (byServer m
 
 // probeServer sends one server its probes, and returns the warnings.
 func (s *Site) probeServer(ctx context.Context, name string, probes []probe, began time.Time) (warnings []string) {
+	var series inquiry.Series
+	defer series.Close()
 	say := func(format string, args ...any) { warnings = append(warnings, name+" "+fmt.Sprintf(format, args...)) }
 	for i, p := range probes {
-		switch r, whyNot := s.askSparingly(ctx, p, began); {
+		switch r, whyNot := s.askSparingly(ctx, &series, p, began); {
 		case whyNot != "":
 			say("was not tested for %s: %s.", nameFirst(p.domain, len(probes)-i), whyNot)
 			return warnings
@@ -180,7 +230,7 @@ func (s *Site) probeServer(ctx context.Context, name string, probes []probe, beg
 			return warnings
 		case r.Class() == 2:
 		case bounce.AcceptsDomain(r):
-			say("has no mailbox postmaster@%s. That alone stops no other mail.", p.domain)
+			say("answers postmaster@%s with %s. Perhaps only that mailbox is missing: send a message to a real one to find out.", p.domain, quoteReply(r))
 		case r.Class() == 5:
 			say("refuses postmaster@%s with %s. Expect this domain’s mail to bounce there until the server accepts it.", p.domain, quoteReply(r))
 		default:

@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	"sluice/dns"
 	"sluice/internal/mail/bounce"
@@ -64,6 +63,7 @@ func (s *Site) testTyped(ctx context.Context, p probe, others []string) error {
 	if err := s.checkAddresses(ctx, host, p.route.PublicOnly != nil); err != nil {
 		return err
 	}
+	s.probed.takeSession(p) // it leaves fewer for the tests that only warn
 	r := s.ask(ctx, p)
 	if bounce.AcceptsDomain(r) {
 		return nil
@@ -83,11 +83,21 @@ func (s *Site) testTyped(ctx context.Context, p probe, others []string) error {
 		return d == p.domain || strings.HasPrefix(d, dnsname.AnyLabel)
 	})
 	for i, domain := range others {
-		switch r, whyNot := s.askSparingly(ctx, probe{p.server, domain, p.route}, time.Now()); {
-		case whyNot != "":
-			return fmt.Errorf("%w. It was not tested for %s: %s", refused, nameFirst(domain, len(others)-i), whyNot)
+		leaveOut := func(why string) error {
+			return fmt.Errorf("%w. It was not tested for %s: %s", refused, nameFirst(domain, len(others)-i), why)
+		}
+		// Missing postmasters do not count here, as they must keep nobody from saving.
+		refusals := slices.DeleteFunc(s.probed.listRecent(p.server), func(r probeReply) bool { return bounce.AcceptsDomain(r.Reply) })
+		if len(refusals) >= maxRefusals {
+			return leaveOut(whyRefusals)
+		}
+		switch r := s.ask(ctx, probe{p.server, domain, p.route}); {
 		case bounce.AcceptsDomain(r):
 			return nil
+		case ctx.Err() != nil:
+			return leaveOut(whyLate)
+		case isUnanswered(r):
+			return leaveOut(quoteReply(r))
 		}
 	}
 	return refused

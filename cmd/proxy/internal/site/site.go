@@ -61,7 +61,7 @@ type Site struct {
 	followed atomic.Bool  // the book has compared it with the holders of names
 	index    siteIndex
 	misfits  misfits
-	probed   probeReplies
+	probed   probeHistory
 	factors  factor.Verifier
 	mx       *mxwatch.Watch
 
