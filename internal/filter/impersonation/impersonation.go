@@ -18,6 +18,7 @@ import (
 	"sluice/filter/sites"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/sender"
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/mail/lookalike"
 	"sluice/policy"
 	"sluice/stream/mime"
@@ -125,7 +126,7 @@ func (s *scanner) Field(p *filter.Part, f mime.Field) {
 		s.judgeNames(from.readWords(), from.addresses, nil)
 	}
 	for _, domain := range from.domains {
-		s.judgeDomain(lookalike.NewDomain(domain))
+		s.judgeDomain(domain)
 	}
 }
 
@@ -189,12 +190,12 @@ func (s *scanner) publishForged() {
 	})
 }
 
-func (s *scanner) judgeDomain(author lookalike.Domain) {
-	how := ""
+func (s *scanner) judgeDomain(domain string) {
+	author, how := lookalike.NewDomain(domain), ""
 	s.publish(ruleDomain, func(i int) string {
 		r := &s.to[i]
 		if i == 0 || r.Scope != s.to[i-1].Scope || r.To.Domain() != s.to[i-1].To.Domain() {
-			how = findImitation(&author, s.module.domains.get(r.Tenant(), r.Scope.TenantDomains()), s.module.prepareRecipient(r.To.Domain()))
+			how = s.module.compareDomain(domain, &author, r)
 		}
 		if how == "" || s.found[i].domain {
 			return ""
@@ -202,6 +203,22 @@ func (s *scanner) judgeDomain(author lookalike.Domain) {
 		s.found[i].domain = true
 		return how
 	})
+}
+
+// mostCompared is the largest number of a tenant's domains with which a sender is compared: 100. More belong to a hoster's
+// customers, who have nothing to do with each other.
+const mostCompared = 100
+
+// compareDomain returns how an author's domain looks like one that is protected for a recipient, or "".
+func (m *Module) compareDomain(domain string, author *lookalike.Domain, r *filter.Recipient) string {
+	own, to := r.Scope.TenantDomains(), m.prepareRecipient(r.To.Domain())
+	if len(own) <= mostCompared {
+		return findImitation(author, m.domains.get(r.Tenant(), own), to)
+	}
+	if _, isOwn := dnsname.FindNearest(domain, func(name string) (int, bool) { return slices.BinarySearch(own, name) }); isOwn {
+		return ""
+	}
+	return author.Imitates(to)
 }
 
 // publish publishes a rule about each recipient for whom detail, which is called for all in turn, is

@@ -1,6 +1,7 @@
 package impersonation
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -34,17 +35,25 @@ func settings() policy.Settings {
 // scan returns the findings for each recipient. publish, unless nil, is called after the header.
 func scan(t *testing.T, from, to string, publish func(*filter.Channel)) string {
 	t.Helper()
-	snapshot, err := policy.New(settings())
+	return scanUnder(t, New(), newSnapshot(t, settings()), from, to, publish)
+}
+
+func newSnapshot(t testing.TB, s policy.Settings) *policy.Snapshot {
+	snapshot, err := policy.New(s)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return snapshot
+}
+
+func scanUnder(t testing.TB, m *Module, snapshot *policy.Snapshot, from, to string, publish func(*filter.Channel)) string {
 	var recipients []filter.Recipient
 	for address := range strings.FieldsSeq(to) {
 		local, domain, _ := strings.Cut(address, "@")
 		recipients = append(recipients, filter.Recipient{To: wire.PathOf(local, domain), Scope: snapshot.Scope(policy.Mailbox{Local: local, Domain: domain})})
 	}
 	other := &neighbour{}
-	chain, err := filter.New(filter.Entry{Module: filter.Content{}}, New().Entry(), filter.Entry{Module: other})
+	chain, err := filter.New(filter.Entry{Module: filter.Content{}}, m.Entry(), filter.Entry{Module: other})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,6 +120,42 @@ func TestFindings(t *testing.T) {
 		if got := scan(t, c.from, c.to, nil); got != c.want {
 			t.Errorf("%q to %s: %q, want %q", c.from, c.to, got, c.want)
 		}
+	}
+}
+
+// newHoster returns a policy with one tenant of n domains.
+func newHoster(t testing.TB, n int) *policy.Snapshot {
+	domains := []string{"millbrook.test", "millbrook.example"}
+	for len(domains) < n {
+		domains = append(domains, fmt.Sprintf("customer-%d.test", len(domains)))
+	}
+	return newSnapshot(t, policy.Settings{Tenants: []policy.Tenant{{Name: "hoster", Domains: domains}}})
+}
+
+func TestManyDomains(t *testing.T) {
+	const to = bo + " a@customer-2.test"
+	for _, c := range []struct {
+		domains    int
+		from, want string
+	}{
+		{mostCompared, "x@rnillbrook.test", "domain,domain"},
+		{mostCompared + 1, "x@rnillbrook.test", "domain,"},
+		{mostCompared + 1, "x@news.millbrook.example", ","}, // it is one of them
+	} {
+		if got := scanUnder(t, New(), newHoster(t, c.domains), c.from, to, nil); got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+func BenchmarkDomains(b *testing.B) {
+	for _, n := range []int{10, mostCompared, 100_000} {
+		m, snapshot := New(), newHoster(b, n)
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			for b.Loop() {
+				scanUnder(b, m, snapshot, "kim@supplier.test", bo, nil)
+			}
+		})
 	}
 }
 
