@@ -10,6 +10,7 @@
 package fuzzy
 
 import (
+	"strings"
 	"sync"
 	"time"
 
@@ -105,7 +106,10 @@ func (m *Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.
 		return
 	}
 	if !isNew || s.local {
-		// Its text may be common, but the campaign's links must not count as good.
+		// Its text may be common, but one message must not make the campaign's links good.
+		if s.sharesOnlyLinks() {
+			m.Catalogue.Good.AddContested(sketch, findDomain(from.Proven()))
+		}
 		sketch = sketch.WithoutLinks()
 	}
 	if placing, _ := sender.Placed.LastOfOutcome(o); from.Name != "" && placing.Standing == sender.Familiar {
@@ -115,6 +119,11 @@ func (m *Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.
 	} else {
 		m.Catalogue.Good.AddUnclaimed(sketch, from.Other)
 	}
+}
+
+// findDomain returns the registered domain of a sender. Anybody can have many addresses or names at one provider.
+func findDomain(sender string) string {
+	return filter.RegisteredDomain(sender[strings.LastIndexByte(sender, '@')+1:])
 }
 
 // CampaignOf returns the id of the campaign that a message belongs to, resembles or shares a link

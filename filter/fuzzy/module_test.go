@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -198,6 +199,33 @@ func TestOwner(t *testing.T) {
 	if got := c.send("shop.test", plain(text), 100); !slices.Equal(got, []string{"campaign"}) {
 		t.Errorf("an operator wants none of it: %v", got)
 	}
+}
+
+// A link that spam had first stops counting once good mail of eight domains has had it.
+func TestPopularLink(t *testing.T) {
+	c := newChain(t)
+	spam := plain(text + " https://www.bad.test/login https://maps.popular.test/us")
+	c.report(spam, fingerprint.Refuse, fingerprint.Facts{Operator: true})
+	letters := 0
+	want := func(author, link string, want ...string) {
+		t.Helper()
+		letters++
+		letter := strings.Replace(plain(fmt.Sprintf("Look at https://%s/%s", link, strings.Repeat("x", letters))), "a@x.test", author, 1)
+		if got := c.send(policy.DomainOf(author), letter, 100); !slices.Equal(got, want) {
+			t.Errorf("letter %d, from %s with %s: %v, want %v", letters, author, link, got, want)
+		}
+	}
+	for n := range 9 { // these count as two domains
+		want(fmt.Sprintf("user%d@gmail.com", n), "popular.test", "link")
+		want(fmt.Sprintf("a@host%d.firm.test", n), "popular.test", "link")
+	}
+	for n := range 6 {
+		want(fmt.Sprintf("a@firm%d.test", n), "popular.test", "link")
+	}
+	want("a@ninth.test", "popular.test")
+	want("a@ninth.test", "bad.test", "link")
+	c.report(spam, fingerprint.Refuse, fingerprint.Facts{Operator: true})
+	want("a@tenth.test", "popular.test")
 }
 
 // Delivered mail is learned if its sender is authenticated.

@@ -56,6 +56,7 @@ func (m *Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel)
 	sc.from.Follow(ch)
 	filter.Shown.Subscribe(ch, sc.text)
 	filter.Links.Subscribe(ch, sc.link)
+	reported.Trapped.Subscribe(ch, sc.judgeOwnCopy)
 	if m.Authenticates {
 		filter.Identities.Subscribe(ch, sc.identity)
 		filter.SignaturesVerified.Subscribe(ch, func(struct{}) { close(sc.known) })
@@ -243,6 +244,21 @@ func (s *scanner) publishMatches(tenant, from string, publish func(policy.Findin
 	return told[ruleCampaign]
 }
 
+// judgeOwnCopy gives points to a stranger's copy of what he has sent to a spamtrap, unless a match has given them. It may
+// be a real newsletter to an old address, so they cause neither a rejection nor a bad reputation.
+func (s *scanner) judgeOwnCopy(c reported.OwnCopy) {
+	hasPoints := slices.ContainsFunc(s.matches, func(m fingerprint.Match) bool {
+		rule := ruleFor(&m, c.Sender)
+		return rule == ruleSimilar || rule == ruleCampaign
+	})
+	if !hasPoints {
+		f := Rules.Finding(ruleSimilar, c.Campaign.String())
+		f.Leeway = f.Score
+		s.channel.Publish(f)
+		sender.Disliked.Publish(s.channel, struct{}{})
+	}
+}
+
 // findFirmPoints returns the points that a finding of a rule takes the place of: those of a campaign that counts for all.
 func (s *scanner) findFirmPoints(rule, from string) (points float64) {
 	for i := range s.matches {
@@ -304,6 +320,11 @@ func (s *scanner) isCopy(from string) bool {
 	return slices.ContainsFunc(s.matches, func(m fingerprint.Match) bool {
 		return m.Kind == fingerprint.Campaign && m.State != fingerprint.Disputed && !m.WrittenBy(from)
 	})
+}
+
+// sharesOnlyLinks reports whether the message has nothing but links in common with campaigns.
+func (s *scanner) sharesOnlyLinks() bool {
+	return !slices.ContainsFunc(s.matches, func(m fingerprint.Match) bool { return m.Kind != fingerprint.Link })
 }
 
 // awaitSender returns the proven sender of the message, or "". It waits for all signatures if a
