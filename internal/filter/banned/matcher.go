@@ -33,7 +33,7 @@ func buildMatcher(l *banlist.List) (*matcher, int) {
 	}
 	m := &matcher{hosts: make(map[string]int, len(l.Entries)), paged: map[string]bool{}, queried: map[string]bool{}}
 	for i, entry := range l.Entries {
-		m.hosts[entry] = i
+		m.hosts[banlist.DropAddresses(entry)] = i
 		if host, isPage := banlist.HostOfPage(entry); isPage {
 			m.paged[host] = true
 			_, rest, _ := strings.Cut(entry, "/")
@@ -57,7 +57,7 @@ func (m *matcher) findLink(link filter.Link) (entry int, is bool) {
 	path, _, _ := strings.Cut(rest, "?")
 	page := banlist.NamePage(host, path)
 	if m.queried[page] { // else the query, which a sender can make long, need not be read
-		if entry, is = find(banlist.NamePage(host, rest)); is {
+		if entry, is = find(banlist.DropAddresses(banlist.NamePage(host, rest))); is {
 			return entry, is
 		}
 	}

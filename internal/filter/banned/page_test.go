@@ -22,3 +22,20 @@ func TestPageEntriesBanOnlyTheirPage(t *testing.T) {
 		}
 	}
 }
+
+func TestPageEntriesIgnoreAddresses(t *testing.T) {
+	m, _ := buildMatcher(banlist.NewList(banlist.Link, "tenant", []string{
+		"page:a.test/start?hl=de", "page:b.test/start?user=ann@y.test&hl=de", "page:c.test/start?ann@y.test", "page:d.test/?data=7%7cann@y.test&n=0",
+	}))
+	for link, want := range map[string]bool{
+		"https://a.test/start?hl=de&user=bo%40y.test": true, "https://a.test/start?hl=en&user=bo@y.test": false,
+		"https://b.test/start?user=Bo.Lee+x@z.test&hl=de": true, "https://b.test/start?hl=de": true, "https://b.test/start?user=bo&hl=de": false,
+		"https://c.test/start?bo@y.test": true, "https://c.test/start?page=2": false,
+		"https://d.test/?data=7|ann@y.test&n=0": true, "https://d.test/?data=8|bo@y.test&n=0": false,
+	} {
+		u, _ := url.Parse(link)
+		if _, got := m.findLink(filter.Link{URL: link, Host: u.Hostname()}); got != want {
+			t.Errorf("%s: %t", link, got)
+		}
+	}
+}

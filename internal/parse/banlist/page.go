@@ -2,6 +2,8 @@ package banlist
 
 import (
 	"encoding/hex"
+	"regexp"
+	"slices"
 	"strings"
 
 	"sluice/internal/parse/byteset"
@@ -58,6 +60,19 @@ func NamePage(host, rest string) string {
 		host = "[" + host + "]"
 	}
 	return PagePrefix + host + rest
+}
+
+// addressField matches a field of a reduced query whose value is a mail address.
+var addressField = regexp.MustCompile(`^([^=]*=)?[\w.+-]+@[\w-]+(\.[\w-]+)+$`)
+
+// DropAddresses returns the entry for a page without the fields of its query that are mail addresses, as these differ for
+// each recipient. The question mark stays, so that the result is not that for the page with any query.
+func DropAddresses(page string) string {
+	path, query, _ := strings.Cut(page, "?")
+	if !strings.Contains(query, "@") {
+		return page
+	}
+	return path + "?" + strings.Join(slices.DeleteFunc(strings.Split(query, "&"), addressField.MatchString), "&")
 }
 
 // reducePage returns a path and its query in lower case, and without what differs between links to one page. Senders choose
