@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,13 +14,14 @@ import (
 	"sluice/internal/parse/indicator"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
+	"sluice/stream/wire"
 	"sluice/tracking"
 )
 
 // The history has no links and no hashes of files, and sketches have only some. An empty result is taken for an
 // all-clear, so each says what was searched.
 
-var errNoTarget = web.BadInput(containsField, fmt.Sprintf("Name at most %d links, domains or SHA-256 hashes, and nothing else.", indicator.Most))
+var errNoTarget = web.BadInput(containsField, fmt.Sprintf("Name at most %d links, domains or SHA-256 hashes. A bare domain cannot stand beside other words.", indicator.Most))
 
 // readTarget returns the wave of the mail with the links or files that a text names, without its rows.
 func (c *Pages) readTarget(text string) (*wave, error) {
@@ -43,6 +45,7 @@ func moveToContains(fields url.Values) url.Values {
 // hash, it returns the mail that contains it. For a program, a bare domain is no link: it may block all that it is given.
 func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPage, error) {
 	named, isNamed := indicator.Read(s.typed)
+	isNamed = isNamed && !s.isAboutMessage(named, page)
 	page.mayBeContent = isNamed || len(s.text.Words) > 0 && !page.reading.namesIDs()
 	page.lacksSubjects = !c.keepsSubjects()
 	if !isNamed || q.Who.Highest() < web.Helpdesk || c.site.ReportDesk() == nil {
@@ -54,13 +57,13 @@ func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPag
 	switch {
 	case named.IsPlain && q.JSON:
 		return page, nil
-	case len(page.Mail) > 0, s.base.Next != "", q.Header.Get(refreshField) != "":
+	case len(page.Mail) > 0 && !page.reading.guessed, s.base.Next != "", q.Header.Get(refreshField) != "":
 		return page, nil
 	case named.IsPlain && (page.Next != "" || isTab && s.mayFind(q.Context(), page.reading)): // a sender's mail may yet come
 		return page, nil
 	}
 	found, err := c.findWave(q, s.base, wavePlace{}, fields)
-	if err != nil || !named.IsPlain || len(found.Copies.All) > 0 {
+	if err != nil || len(found.Copies.All) > 0 || !named.IsPlain && len(page.Mail) == 0 {
 		return found, err
 	}
 	for _, p := range found.Pods {
@@ -68,12 +71,29 @@ func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPag
 			page.Pods = append(page.Pods, p)
 		}
 	}
-	if len(named.Hosts) > 1 || !found.Copies.Comparable { // the history's "Nothing found" would claim too much
+	if len(page.Mail) == 0 && (len(named.Hosts) > 1 || !found.Copies.Comparable) { // the history's "Nothing found" would claim too much
 		found.Pods = page.Pods
 		return found, nil
 	}
 	page.searched = found.Copies
 	return page, nil
+}
+
+// bounceSign matches what a bounce has and a warning lacks.
+var bounceSign = regexp.MustCompile(`(?i)mailer-daemon|(final|failed)-recipients?:|undeliver|\b55\d[ -]|\b[45]\d\d[ -]#?[45]\.\d`)
+
+// isAboutMessage reports whether a text with links is a bounce, or a question about the mail that page has, and so has
+// them only by the way.
+func (s *search) isAboutMessage(named indicator.List, page *MailPage) bool {
+	switch {
+	case named.LeftOut == nil:
+		return false
+	case page.reading.namesIDs():
+		return len(page.Mail) > 0 || !named.IsWarning
+	case len(s.text.Addresses) == 0:
+		return false
+	}
+	return bounceSign.MatchString(s.typed) || !named.IsWarning && (len(page.Mail) > 0 || s.text.Failed > 0)
 }
 
 // ListSenders returns the domains in the text of a search for links. A warning writes those of senders in the same way.
@@ -123,6 +143,9 @@ func (p *MailPage) describe(l *language.Language, zone *time.Location) string {
 	return l.Join(all...)
 }
 
+// longestLeftOut is how much of the words that were not searched for is quoted: 120 characters.
+const longestLeftOut = 120
+
 func (w *wave) describeTarget(l *language.Language, zone *time.Location) string {
 	if w.Target == nil {
 		return ""
@@ -138,6 +161,9 @@ func (w *wave) describeTarget(l *language.Language, zone *time.Location) string 
 		all = append(all, l.Text("Searched for files with the SHA-256 {1}.", strings.Join(names, ", ")))
 	}
 	named, _ := indicator.Read(w.Of)
+	if named.LeftOut != nil {
+		all = append(all, l.Text("These words were left out: “{1}”.", wire.OneLine(strings.Join(named.LeftOut, " "), longestLeftOut)))
+	}
 	if named.Hosts != nil {
 		all = append(all, l.Text("Sluice knows only the domains of about the first four links of a message, and not those of shorteners or hosting sites."),
 			l.Text("Remote pictures count as links."))

@@ -2,6 +2,7 @@
 package indicator
 
 import (
+	"crypto/sha256"
 	"encoding/hex"
 	"regexp"
 	"slices"
@@ -28,18 +29,24 @@ type List struct {
 	Hashes [][]byte // of any kind; the length tells which
 	// IsPlain means that the text has only bare names, which may as well be those of senders.
 	IsPlain bool
+	// IsWarning means that it has a masked link or a SHA-256, which other texts hardly have.
+	IsWarning bool
+	LeftOut   []string // its other words
 }
 
 var (
 	label     = regexp.MustCompile(`(?i)(^|\s)((file|sha-?(1|256|512)|md5|hash|url|link|domain|host|ip)(\s*[:=]\s*|\s+))+`)
 	maskedDot = regexp.MustCompile(`(?i) ?[\[({] ?(\.|dot) ?[\])}] ?`)
 	bullet    = regexp.MustCompile(`(^|\s)([-*+–—]|\d\d?[.)])\s|[•◦▪●]|(^|\s)·`)
-	listItem  = regexp.MustCompile(`[,;|]*[^,;|]+`)
+	masked    = regexp.MustCompile(`(?i)hxxp|` + maskedDot.String())
+	// wordPart matches the links, names and hashes within a word, as in a table's row or in JSON.
+	wordPart = regexp.MustCompile(`(?i)h(tt|xx)ps?\[?:[^"<>]+|[\pL\d][\pL\d.@_+-]*(/[^"<>]*)?`)
+	listItem = regexp.MustCompile(`[,;|]*[^,;|]+`)
 	// hashSizes are those of MD5, SHA-1, SHA-256, SHA-384 and SHA-512, in bytes.
 	hashSizes = []int{16, 20, 32, 48, 64}
 )
 
-// Read returns what a text names. ok is false if it has anything else but labels and bullets, so that no part is silently left out.
+// Read returns what a text names. Beside other words, bare names are not enough: the text is then about senders.
 func Read(text string) (l List, ok bool) {
 	if len(text) > longestText {
 		return l, false
@@ -47,16 +54,22 @@ func Read(text string) (l List, ok bool) {
 	text = textfile.Clean(strings.Join(strings.Fields(text), " "))
 	bare := maskedDot.ReplaceAllString(text, ".")
 	bare = label.ReplaceAllString(bullet.ReplaceAllString(bare, " "), " ")
-	l.IsPlain = bare == text
-	words := splitList(bare)
-	if len(words) == 0 || len(words) > Most {
-		return List{}, false
-	}
-	for _, word := range words {
-		if !l.add(word) {
-			return List{}, false
+	l.IsPlain, l.IsWarning = true, masked.MatchString(text)
+	for _, word := range splitList(bare) {
+		if l.add(word) {
+			continue
+		}
+		for _, part := range wordPart.FindAllString(word, -1) {
+			if !l.add(part) {
+				l.LeftOut = append(l.LeftOut, part)
+			}
 		}
 	}
+	isAboutSenders := l.LeftOut != nil && l.IsPlain && !l.IsWarning
+	if n := len(l.Hosts) + len(l.Hashes); n == 0 || n > Most || isAboutSenders {
+		return List{}, false
+	}
+	l.IsPlain = l.IsPlain && bare == text
 	return l, true
 }
 
@@ -80,7 +93,7 @@ func splitList(text string) (words []string) {
 func (l *List) add(word string) bool {
 	word = strings.Trim(word, "\"'`“”„<>(),;.")
 	if hash, err := hex.DecodeString(word); err == nil && slices.Contains(hashSizes, len(hash)) {
-		l.Hashes, l.IsPlain = append(l.Hashes, hash), false
+		l.Hashes, l.IsPlain, l.IsWarning = append(l.Hashes, hash), false, l.IsWarning || len(hash) == sha256.Size
 		return true
 	}
 	host, _, err := banlist.SplitLink(word)

@@ -21,7 +21,17 @@ func TestRead(t *testing.T) {
 		"SHA256: " + strings.ToUpper(sum):                                                        sum,
 		"SHA-256 hash=" + sum:                                                                    sum,
 		"a[.]test,\r\nMD5:" + sum[:32]:                                                           "a.test " + sum[:32],
+		// Other words are left out.
+		sum + "  order.dat":                                             sum,
+		"SHA256 (order.dat) = " + sum:                                   sum,
+		"URLs:hxxps://evil[.]test/a":                                    "evil.test",
+		"evil[.]test\tDomain\tPhishing page":                            "evil.test",
+		"evil[.]test,Domain,2027-01-02":                                 "evil.test",
+		`{"url":"https://evil.test/a","sha":"` + sum + `"}`:             "evil.test " + sum,
+		"Do not open [this](https://evil.test/a) from ann@school.test!": "evil.test",
+		strings.Repeat("Beware. ", 2*Most) + "evil.test/a":              "evil.test",
 		// These are other searches.
+		"ann@evil[.]test": "", "from: evil.test": "", "- evil.test yesterday": "",
 		"": "", "link": "", "invoice.pdf": "", "ann@school.test": "", "evil.test yesterday": "", "4F4HGT0NQ0Y68.1": "", sum[:62]: "",
 		strings.Repeat("a.test ", Most+1): "",
 	} {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // wantFound is wantCopies for any search. It asks for one row at a time.
@@ -72,6 +73,33 @@ func TestSearchForLinksAndFiles(t *testing.T) {
 		s.restart()
 	}
 	signIn(t, s.Proxy, "helpdesk", "school").see("POST /mail?contains=evil.test ticked=&reach=tenant&id="+first, "junk --only "+first+" --tenant school<")
+}
+
+func TestPastedWarningsAndBounces(t *testing.T) {
+	s := startCorrectedSite(t, "reports: {keep: 1d}\n")
+	bounced := s.post(farServer, "a@far.test", annAtSchool, prose(1, 30))
+	s.post(farServer, "b@other.test", bobAtSchool, prose(2, 30)+"https://evil.test/b", "invoice")
+	help := signIn(t, s.Proxy, "helpdesk", "school")
+	sum := hashFile("invoice")
+	for text, want := range map[string]string{
+		sum + "  order.dat":                 "bob",
+		"URLs: hxxps://evil[.]test/a":       "bob?",
+		"Do not open https://evil.test/a !": "bob?",
+		"Alert of " + time.Now().Format(time.DateOnly) + "\nevil[.]test\tDomain\nReport it to " + annAtSchool: "bob?",
+	} {
+		help.wantFound("q", text, want)
+	}
+	help.see("GET /mail?q="+url.QueryEscape("Phishing <b> at hxxps://evil[.]test/a"), "Searched for links to evil.test.", "These words were left out: “Phishing b at”.")
+
+	// A bounce has links too, and may return a warning.
+	for _, link := range []string{"https://evil.test/help", "hxxps://evil[.]test " + sum} {
+		bounce := "Your message was not delivered.\n<%s>: 550 5.1.1 No such user. See " + link
+		found := string(help.want(200, "GET /mail?q="+url.QueryEscape(fmt.Sprintf(bounce, annAtSchool))))
+		if !strings.Contains(found, bounced) || strings.Contains(found, "contains") {
+			t.Errorf("the bounce with %s finds %s", link, found)
+		}
+		help.wantFound("q", fmt.Sprintf(bounce, "nobody@school.test"), "")
+	}
 }
 
 func TestSearchForLinksTellsNothingOfOthersMail(t *testing.T) {
