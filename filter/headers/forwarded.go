@@ -2,6 +2,7 @@ package headers
 
 import (
 	"bytes"
+	"regexp"
 	"strings"
 
 	"sluice/filter"
@@ -71,4 +72,23 @@ func (m *message) isCertified() bool {
 func (s *scanner) isForwarded() bool {
 	target := s.traits.OnlyTarget()
 	return target != "" && (target == s.named || hasDomain(s.alias, target) && s.message.mayBeAuthor(target))
+}
+
+// numberInName matches enough digits for a telephone number.
+var numberInName = regexp.MustCompile(`(\d\W*){7}`)
+
+// followBrand tells package traits what the header shows of a message under a brand's name, or from one of its domains.
+func (s *scanner) followBrand() {
+	m, sum := &s.message, s.traits
+	_, hasVia := cutVia(m.author)
+	sum.PassedOn = hasVia || m.isPosted() || s.alias != "" || m.repliesElsewhere()
+	sum.FollowBrand(m.sites)
+	isAnybodys := m.fromIs(sites.Hosting|sites.Cheap) || m.fromIs(sites.Mailbox) && s.alias == ""
+	if isAnybodys || numberInName.Match(m.author) {
+		sum.AddDetour()
+	}
+	sum.AddText([]byte(string(m.author) + " " + string(m.subject) + " "))
+	if m.repliesElsewhere() && !sameOwner(m.replyTo.Domain, m.from.Domain) {
+		sum.AddText([]byte(m.replyTo.address() + " "))
+	}
 }

@@ -60,15 +60,12 @@ func (t *traits) identifiesWriter(text *phrases.Reader) bool {
 }
 
 // leadsToNamed reports whether all links lead to the site that the name in From stands for, as after a forwarder.
-func (t *traits) leadsToNamed() bool {
-	target := t.sum.OnlyTarget()
-	switch {
-	case target == "", t.sites.Of(target) != 0, t.sum.NameKind == sums.RoleName:
-		return false
-	case t.sum.NameKind == sums.BrandName:
-		return slices.Contains(t.sum.Name, spellDomain(target)) && (strings.HasSuffix(target, ".com") || t.sites.IsBrand(target))
+func (t *traits) leadsToNamed(p sums.Proof) bool {
+	if t.sum.NameKind == sums.BrandName {
+		return t.sum.WeighLinks(p) != sums.NotBrands
 	}
-	return strings.Contains(strings.Join(t.sum.Name, ""), spellDomain(target))
+	target := t.sum.OnlyTarget()
+	return target != "" && t.sites.Of(target) == 0 && t.sum.NameKind != sums.RoleName && strings.Contains(strings.Join(t.sum.Name, ""), spellDomain(target))
 }
 
 // isSigned reports whether the text ends with the name in From. One word does not count, as it may be an unlisted brand.
@@ -81,7 +78,7 @@ func (t *traits) isSigned() bool {
 // findLures returns the rules that a calm lure breaks, except where one of those found has given the same points.
 func (t *traits) findLures(p sums.Proof, bulk bool, found ruleSet) (lures ruleSet) {
 	switch {
-	case t.sum.NameKind == sums.FittingName, t.sum.Forwarded, t.leadsToNamed(), t.sum.Invites(p):
+	case t.sum.NameKind == sums.FittingName, t.sum.Forwarded, t.leadsToNamed(p), t.sum.Invites(p):
 	case t.asksForCall && !t.sum.HasOwnLink(p) && !bulk:
 		lures = 1 << falseNotice
 		if found&(1<<callback) == 0 {
@@ -123,10 +120,11 @@ func (t *traits) findFalseName(p sums.Proof, bulk bool) ruleSet {
 }
 
 // isCallLure reports whether a text gives a number to call about a large charge or a sign-in at a company that is often
-// imitated. A dealer writes the same, but says who he is.
+// imitated. A dealer writes the same, but says who he is, or at least bills openly from a domain of his own.
 func (t *traits) isCallLure(text *phrases.Reader) bool {
 	cues := text.Cues
-	hasNumber := text.Phone || cues.Has(phrases.Dialable)
 	alarms := cues.Has(phrases.Paid|phrases.Goods|phrases.Hundreds) || cues.Has(phrases.SignIn) || cues.Has(phrases.Trouble|phrases.Account) && t.sum.NameKind != sums.PersonalName
-	return hasNumber && alarms && (cues.Has(phrases.Imitated) || t.sum.NameKind == sums.BrandName) && text.Points[phrases.Complaint] == 0 && !t.identifiesWriter(text)
+	mayBeDealer := t.sites.Of(t.from) == 0 && !t.invites && !t.sum.Concealed
+	imitates := cues.Has(phrases.Imitated) || cues.Has(phrases.Resold) && !mayBeDealer || t.sum.NameKind == sums.BrandName
+	return text.HasNumber() && alarms && imitates && text.Points[phrases.Complaint] == 0 && !t.identifiesWriter(text)
 }

@@ -18,6 +18,7 @@ const (
 	Giveaway                  // there is some to claim
 	Bonus                     // something is given for free
 	Imitated                  // a company in whose name people are asked to call
+	Resold                    // another such, whose products IT firms sell too
 	Goods                     // what such a company bills for
 	Paid                      // the money is taken without the reader's doing
 	Writer                    // a person speaks of himself, or forwards the text
@@ -28,7 +29,7 @@ const (
 var cueByName = map[string]Cues{
 	"account": Account, "trouble": Trouble, "sign_in": SignIn, "prompt": Prompt, "crypto": Crypto, "holdings": Holdings,
 	"giveaway": Giveaway, "imitated": Imitated, "goods": Goods, "paid": Paid, "writer": Writer, "custody": Custody,
-	"caption": Caption, "unlock": Unlock, "bonus": Bonus,
+	"caption": Caption, "unlock": Unlock, "bonus": Bonus, "resold": Resold,
 }
 
 // Has reports whether c has all of some cues.
@@ -47,3 +48,9 @@ func (r *Reader) addNumberCues(w word) {
 		r.Cues |= Hundreds
 	}
 }
+
+// HasNumber reports whether the text gives a number to call.
+func (r *Reader) HasNumber() bool { return r.Phone || r.Cues.Has(Dialable) }
+
+// IsCut reports whether some of the text may not have been read.
+func (r *Reader) IsCut() bool { return r.Length() >= mostWords || r.octets >= mostOctets }

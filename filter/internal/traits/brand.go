@@ -1,0 +1,137 @@
+package traits
+
+import (
+	_ "embed"
+	"regexp"
+	"slices"
+	"strings"
+
+	"sluice/filter"
+	"sluice/filter/sites"
+	"sluice/internal/mail/redirect"
+)
+
+// A company's true notice can come from a second domain of its own, or through a group. Phishing under that name has to
+// give its reader a way to somebody else. This file decides whether a message has none.
+
+// A Belonging says how far a message's links are those of the brand in its name.
+type Belonging uint8
+
+const (
+	NotBrands    Belonging = iota
+	BrandsDomain           // a forwarder passes it on, and all lead to one domain that spells the name; a stranger may have a page there
+	BrandsPages            // all lead to pages that the brand writes, and the reader has no other way to anybody
+)
+
+//go:embed homes.txt
+var homeRows string
+
+// homes has the hosts of each name in homes.txt.
+var homes = func() map[string][]string {
+	all := map[string][]string{}
+	for line := range strings.Lines(homeRows) {
+		if names, hosts, isRow := strings.Cut(line, " = "); isRow && line[0] != '#' {
+			for name := range strings.SplitSeq(names, ", ") {
+				all[name] = strings.Fields(hosts)
+			}
+		}
+	}
+	return all
+}()
+
+var (
+	// accountPage matches the front page, and those about the reader's account, which may follow a country or a language.
+	accountPage = regexp.MustCompile(`^/$|^(/[a-z]{2}(-[a-z]{2})?)?/(accounts?|activity|billing|css|help|legal|login|music|myaccount|privacy|security|settings|signin|your-account)([/?#]|$)`)
+	// strangersPage matches a link that may lead on, show the words of a search, or name a seller's goods or account.
+	strangersPage = regexp.MustCompile(`(?i)redir|return|search|transfer|/(click|dp|go|out|r|track|url)[/?.]|[?&](continue|next|q|query|u|url)=|[?#].*[.%]`)
+	// mailDomain matches the domain of a mail address.
+	mailDomain = regexp.MustCompile(`@ ?((?:[\pL\d-]+\.)+\pL{2,})`)
+)
+
+// longestNotice bounds the text that is kept: 48 KiB.
+const longestNotice = 48 << 10
+
+// A notice is what is known of a message while it may still be a brand's own.
+type notice struct {
+	hosts   []string // as in homes.txt; nil: it is not the brand's
+	reached bool     // a link is no decoy
+	text    []byte   // in which to look for mail addresses
+}
+
+// FollowBrand begins to follow a message that goes by a brand's name. Call it when Name is set.
+func (s *Sum) FollowBrand(known *sites.List) {
+	s.ways.sites = known
+	if hasLinkInSubject := s.target != ""; hasLinkInSubject {
+		return
+	}
+	names := append([]string{known.Claimed(strings.Join(s.Name, " "), "")}, s.Name...)
+	if at := slices.IndexFunc(names, func(name string) bool { return homes[name] != nil }); at >= 0 {
+		s.notice.hosts = homes[names[at]]
+	}
+}
+
+// MayBeBrands reports whether WeighLinks can still return BrandsPages.
+func (s *Sum) MayBeBrands() bool { return s.notice.hosts != nil }
+
+// AddDetour notes that the reader has a way that does not lead to the brand, such as a file or a number to call.
+func (s *Sum) AddDetour() { s.notice = notice{} }
+
+// AddPage notes a link that readers can click. rest is its path, query and fragment.
+func (s *Sum) AddPage(host, rest string, decoy bool) {
+	n, host := &s.notice, strings.TrimPrefix(host, "www.")
+	isOwn := slices.Contains(n.hosts, host) || slices.Contains(n.hosts, host+"/*") && accountPage.MatchString(rest)
+	if n.reached = n.reached || !decoy; !isOwn || strangersPage.MatchString(rest) || hasAddress(rest) {
+		s.AddDetour()
+	}
+}
+
+func hasAddress(rest string) (found bool) {
+	redirect.Inner(rest, func(string) bool { found = true; return false })
+	return found
+}
+
+// AddText notes the next piece of what the message shows.
+func (s *Sum) AddText(text []byte) {
+	switch {
+	case !s.MayBeBrands():
+	case len(s.notice.text)+len(text) > longestNotice:
+		s.AddDetour()
+	default:
+		s.notice.text = append(s.notice.text, text...)
+	}
+}
+
+// JudgeAddresses notes a detour if the text so far has a mail address that is neither the brand's nor at a registered
+// domain of the reader's.
+func (s *Sum) JudgeAddresses(isReaders func(domain string) bool) {
+	for _, found := range mailDomain.FindAllSubmatch(s.notice.text, -1) {
+		domain := filter.RegisteredDomain(strings.ToLower(string(found[1])))
+		isBrands := slices.ContainsFunc(s.notice.hosts, func(host string) bool {
+			return filter.RegisteredDomain(strings.TrimSuffix(host, "/*")) == domain
+		})
+		if !isBrands && !isReaders(domain) {
+			s.AddDetour()
+		}
+	}
+	s.notice.text = s.notice.text[:0]
+}
+
+// WeighLinks returns how far the links belong to the brand in the name. Call it when the message has ended.
+func (s *Sum) WeighLinks(p Proof) Belonging {
+	switch {
+	case s.notice.reached && p.BelievesAuthor():
+		return BrandsPages
+	case s.NameKind != BrandName || !s.PassedOn:
+		return NotBrands
+	}
+	target := s.OnlyTarget()
+	label, ending, _ := strings.Cut(target, ".")
+	isSpelled := slices.Contains(s.Name, strings.ReplaceAll(label, "-", ""))
+	if known := s.ways.sites; isSpelled && known.Of(target) == 0 && (ending == "com" || known.IsBrand(target)) {
+		return BrandsDomain
+	}
+	return NotBrands
+}
+
+// LeadsToAuthor reports whether From is not the address of the author whom it names, but all links lead to him.
+func (s *Sum) LeadsToAuthor(p Proof) bool { return s.Forwarded || s.WeighLinks(p) == BrandsPages }
