@@ -55,7 +55,7 @@ func (c *Console) connect() {
 	c.held = heldmail.New(c.core, reported)
 	c.signin, c.status = signin.New(c.core), status.New(c.core)
 	c.settings = settings.New(c.core, reported, c.held)
-	c.tenants = tenants.New(c.core, c.settings)
+	c.tenants = tenants.New(c.core, c.settings, c.held)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), mail.New(c.core, reported, c.held).Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
 		c.tenants.Subject(), overview.New(c.core).Subject(), c.status.Subject(), c.core.Rights.Chooser(), openAPISubject,

@@ -160,6 +160,10 @@ func TestPageOfMailboxes(t *testing.T) {
 	press(400, "Line 2", "pasted", "eve@school.test\nzoe@@school.test")
 	press(400, "dr@clinic.test: This address is not in the domains", "pasted", "eve@school.test\ndr@clinic.test")
 	press(400, "not a mail address", "address", "ann@school.test", "addresses", "<b>")
+	press(200, "Its role: helpdesk", "ask", "ann@school.test")
+	if r := w.as("user", "help@school.test").press(schoolBoxes, "ask", "ann@school.test"); r.Code != http.StatusForbidden {
+		t.Errorf("the helpdesk is asked about a removal: %d", r.Code)
+	}
 	press(200, "Removed", "remove", "tom@school.test")
 	it.wantAnswer(200, `[{"address":"ann@school.test","addresses":["a.smith@school.test"],"role":"helpdesk"},{"address":"bea@school.test","addresses":[],"role":""}]`, "GET", schoolBoxes, "")
 	if page := text(it.get(schoolBoxes + "?q=smith")); !strings.Contains(page, "ann@school.test") || strings.Contains(page, "bea@") {

@@ -34,6 +34,20 @@ func TestVaultInChromium(t *testing.T) {
 	}, func(scheme string, width int64) bool { return (scheme == "light") == (width == 320) })
 }
 
+// TestLossesInChromium looks at the pages that ask before an alias or a removal hides something.
+func TestLossesInChromium(t *testing.T) {
+	w, admin := newStocked(t), visitors['a']
+	w.put(vault.Held, ann, "Trip")
+	w.put(vault.Copy, "lab@school.test", "Minutes")
+	w.afterReset = func() {
+		w.as("operator", "").send("POST", schoolBoxes, `{"add": [{"address": "ann@school.test", "addresses": ["a.smith@school.test"], "role": "helpdesk"}]}`)
+	}
+	w.lookAt(t, []screen{
+		{"losses-alias", "user", admin, "/settings/tenant:school?section=aliases", `[action="?import"] button`},
+		{"losses-removal", "user", admin, schoolBoxes, "[name=ask]"},
+	}, func(scheme string, width int64) bool { return (scheme == "light") == (width == 320) })
+}
+
 // With JavaScript, a restoration goes through all its steps by itself.
 func TestRestoreGoesOnInChromium(t *testing.T) {
 	ctx, w := browse(t), newStocked(t)

@@ -41,12 +41,8 @@ type gift struct{ address, to string }
 
 // passMailboxes returns the changes that follow from a plan: those that come before its own, and those that come with them.
 func (b *Book) passMailboxes(who string, plan *lists.Plan, withoutAliases bool) (first, later []checked, _ error) {
-	p := &passing{
-		clearing: b.newClearing(), plan: plan, who: cut(who), holder: b.holderOf(plan.Tenant), withoutAliases: withoutAliases,
-		effects: make(map[string]lists.Effect, len(plan.Effects)), arriving: map[string]bool{}, passed: map[string]bool{},
-		taken: map[string]*aside{}, again: map[string]bool{},
-		asides: map[recordKey]*aside{}, later: map[recordKey]checked{}, records: map[string]map[string]record{},
-	}
+	p := b.newPassing(who, plan)
+	p.withoutAliases = withoutAliases
 	p.followEffects()
 	for _, a := range plan.Answers {
 		if err := p.answer(a); err != nil {
@@ -56,6 +52,25 @@ func (b *Book) passMailboxes(who string, plan *lists.Plan, withoutAliases bool) 
 	p.clearMentions()
 	p.saveAsides()
 	return p.sorted(), slices.Collect(maps.Values(p.later)), nil
+}
+
+func (b *Book) newPassing(who string, plan *lists.Plan) *passing {
+	return &passing{
+		clearing: b.newClearing(), plan: plan, who: cut(who), holder: b.holderOf(plan.Tenant),
+		effects: make(map[string]lists.Effect, len(plan.Effects)), arriving: map[string]bool{}, passed: map[string]bool{},
+		taken: map[string]*aside{}, again: map[string]bool{},
+		asides: map[recordKey]*aside{}, later: map[recordKey]checked{}, records: map[string]map[string]record{},
+	}
+}
+
+// Foresee implements lists.Foreseer.
+func (b people) Foresee(plan *lists.Plan) lists.Foresight {
+	p := b.newPassing("", plan)
+	p.followEffects()
+	return func(address string) (keepsMail, keepsLists bool) {
+		isJoined := p.effects[address].After.Of != ""
+		return isJoined && p.deed(address).Lent == 0, p.renames[address].isSure
+	}
 }
 
 // deed returns the deed of an address as the changes so far leave it. It must not be changed.

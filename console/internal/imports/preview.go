@@ -36,9 +36,10 @@ type Preview struct {
 	Known   int              // entries that are there already
 	Removed []addrlist.Entry
 	Remarks RemarkGroups
+	Losses  web.Losses
 
 	Text, Packed string // one of them has the text: see Carry
-	Seen         string // a hash of New and Removed
+	Seen         string // a hash of New, Removed and Losses
 	Changed      bool   // Confirm was pressed for another result
 	Wrong        *web.Failure
 }
@@ -97,6 +98,7 @@ func (p *Preview) Hash() string {
 		}
 		_, _ = h.WriteString("\n")
 	}
+	_, _ = h.WriteString(p.Losses.Seen())
 	return fmt.Sprintf("%s-%016x", p.Kind, h.Sum64())
 }
 

@@ -42,10 +42,16 @@ func (c *Pages) importAliases(q *web.Call, owner string) (any, error) {
 	o := c.optionsForAliases(owner)
 	return imports.Run(q, text, preview, o, func(found *addrlist.Result, page *imports.Preview) (func() (any, error), error) {
 		save, err := c.planAliases(q, owner, o, found, page)
+		var added []web.Loss
+		for _, e := range page.New {
+			added = append(added, web.Loss{Address: e.Text, To: e.Of})
+		}
+		page.Losses = c.held.FindLosses(q, added)
 		return func() (any, error) {
 			if err := save(); err != nil {
 				return nil, err
 			}
+			c.held.KeepBelongings(q, page.Losses)
 			next := c.openSection(q, owner, "aliases")
 			next.Saved = c.confirmSaved(q, owner)
 			return next, nil
@@ -95,14 +101,27 @@ func (c *Pages) planAliases(q *web.Call, owner string, o addrlist.Options, found
 	}, checkChains(after)
 }
 
+// findAliasLosses returns what the new aliases among some changes would hide.
+func (c *Pages) findAliasLosses(q *web.Call, owner string, changes []settings.Change) web.Losses {
+	before := c.setup.Changed(owner).Aliases
+	var added []web.Loss
+	for _, change := range changes {
+		if change.Kind == settings.Alias && change.Value != "" && change.Value != before[change.Name] {
+			added = append(added, web.Loss{Address: change.Name, To: change.Value})
+		}
+	}
+	return c.held.FindLosses(q, added)
+}
+
 // AddedAliases is the result of a program's import of aliases.
 type AddedAliases struct {
-	Added   map[string]string `json:"added"`
-	Known   int               `json:"known"`
-	Domain  string            `json:"domain,omitempty"` // that names without one have got
-	LeftOut []imports.Remark  `json:"left_out"`
-	Doubts  []imports.Remark  `json:"doubts,omitempty"`
-	More    int               `json:"more_left_out,omitempty"`
+	Added    map[string]string `json:"added"`
+	Known    int               `json:"known"`
+	Domain   string            `json:"domain,omitempty"` // that names without one have got
+	LeftOut  []imports.Remark  `json:"left_out"`
+	Doubts   []imports.Remark  `json:"doubts,omitempty"`
+	More     int               `json:"more_left_out,omitempty"`
+	Warnings []string          `json:"warnings,omitempty"`
 }
 
 // addAliases adds the aliases in a file that a program sends as it is.
@@ -143,7 +162,9 @@ func (c *Pages) addAliases(q *web.Call) (any, error) {
 	for _, n := range found.Doubts {
 		done.Doubts = append(done.Doubts, imports.NewRemark(n))
 	}
-	return done, save()
+	err = save()
+	done.Warnings = q.Once.Warnings
+	return done, err
 }
 
 // routed returns a function that reports whether a route takes mail for an address.

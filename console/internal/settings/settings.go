@@ -151,9 +151,14 @@ func (c *Pages) patch(q *web.Call, owner string, in map[string]json.RawMessage) 
 	if err != nil {
 		return err
 	}
+	var losses web.Losses
+	if in["aliases"] != nil && !imports.WantsPreview(q) { // a preview has shown them
+		losses = c.findAliasLosses(q, owner, all)
+	}
 	if err := c.gate.Save(q, all); err != nil {
 		return err
 	}
+	q.Once.Warnings = append(q.Once.Warnings, losses.Sentences()...)
 	c.gate.WarnOfIneffective(q, owner)
 	return nil
 }

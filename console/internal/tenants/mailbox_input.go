@@ -125,18 +125,23 @@ func (c *Pages) importMailboxes(q *web.Call, list mailboxes.List, owner string) 
 	}
 	return imports.Run(q, text, &imports.Preview{Kind: settings.Mailboxes}, optionsFor(list), func(found *addrlist.Result, page *imports.Preview) (func() (any, error), error) {
 		plan, err := list.Edit(findMailboxes(found, list, page), nil)
+		if err != nil {
+			return nil, failureOfPlan(err)
+		}
+		page.Losses = c.findLosses(q, plan)
 		return func() (any, error) {
 			done, err := c.gate.ApplyPlan(q, plan, false)
 			if err != nil {
 				return nil, err
 			}
+			c.held.KeepBelongings(q, page.Losses)
 			next, err := c.pageOfMailboxes(q, list, owner)
 			if err != nil {
 				return nil, err
 			}
 			next.Saved, next.Remarks = c.gate.Saved(q, web.Note{Head: fmt.Sprintf("%d added", done.Added)}), imports.GroupRemarks(found)
 			return next, nil
-		}, failureOfPlan(err)
+		}, nil
 	})
 }
 

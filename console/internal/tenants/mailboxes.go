@@ -40,6 +40,7 @@ type mailboxPage struct {
 	Pasted string             `json:"-"`
 	Edited *mailboxes.Mailbox `json:"-"`
 	Shown  web.Shown          `json:"-"` // Edited as it is saved
+	Losses *web.Losses        `json:"-"` // what saving Edited would hide
 }
 
 // listOf returns the list that a request is about. Whoever may see a tenant's settings may see it.
@@ -137,6 +138,9 @@ func (c *Pages) changeMailboxes(q *web.Call) (any, error) {
 	if imports.WantsPreview(q) {
 		return c.importMailboxes(q, list, owner)
 	}
+	if q.PostForm.Has("ask") {
+		return c.askRemoval(q, list, owner)
+	}
 	if !q.JSON {
 		return c.fillMailboxes(q, list, owner)
 	}
@@ -153,7 +157,7 @@ func (c *Pages) changeMailboxes(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.gate.ApplyPlan(q, plan, force)
+	return c.applyAndWarn(q, plan, force)
 }
 
 // replaceMailboxes replaces a whole list.
@@ -176,7 +180,7 @@ func (c *Pages) replaceMailboxes(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	return c.gate.ApplyPlan(q, plan, force)
+	return c.applyAndWarn(q, plan, force)
 }
 
 func failureOfPlan(err error) error {
@@ -191,6 +195,7 @@ func (c *Pages) fillMailboxes(q *web.Call, list mailboxes.List, owner string) (a
 	var done web.Note
 	var remarks imports.RemarkGroups
 	var edited *mailboxes.Mailbox
+	var unseen *web.Losses
 	var err error
 	switch do := q.Form("do"); {
 	case do == "sync", do == "force":
@@ -199,14 +204,14 @@ func (c *Pages) fillMailboxes(q *web.Call, list mailboxes.List, owner string) (a
 			done = web.Note{Head: "The directory was read", Text: r.ListChange.String()}
 		}
 	case q.PostForm.Has("remove"):
-		_, err = c.editMailboxes(q, list, nil, q.PostForm["remove"])
+		err = c.editMailboxes(q, list, nil, q.PostForm["remove"])
 		done = web.Note{Head: "Removed", Text: web.Plain(q.Form("remove"))}
 	case q.PostForm.Has("address"):
 		_, now := findEdited(list, q.Form("address"))
 		_, err = q.Merge(now)
 		edited = &mailboxes.Mailbox{Address: q.Form("address"), Addresses: imports.Words(q.Form("addresses")), Role: q.Form("role"), Group: q.Form("group"), Members: imports.Words(q.Form("members"))}
 		if err == nil {
-			_, err = c.editMailboxes(q, list, []mailboxes.Mailbox{*edited}, nil)
+			unseen, err = c.saveEdited(q, list, *edited)
 		}
 		done = web.Note{Head: "Saved", Text: web.Plain(edited.Address)}
 	default:
@@ -220,20 +225,21 @@ func (c *Pages) fillMailboxes(q *web.Call, list mailboxes.List, owner string) (a
 	if bad != nil {
 		return nil, bad
 	}
-	if page.Edited = nil; mendable {
-		page.Wrong, page.Pasted, page.Edited = wrong, q.PostForm.Get("pasted"), edited
+	if page.Edited = nil; mendable || unseen != nil {
+		page.Wrong, page.Pasted, page.Edited, page.Losses = wrong, q.PostForm.Get("pasted"), edited, unseen
 		return page, err
 	}
 	page.Saved, page.Remarks = c.gate.Saved(q, done), remarks
 	return page, nil
 }
 
-func (c *Pages) editMailboxes(q *web.Call, list mailboxes.List, add []mailboxes.Mailbox, remove []string) (*web.ListChange, error) {
+func (c *Pages) editMailboxes(q *web.Call, list mailboxes.List, add []mailboxes.Mailbox, remove []string) error {
 	plan, err := list.Edit(add, remove)
 	if err != nil {
-		return nil, failureOfPlan(err)
+		return failureOfPlan(err)
 	}
-	return c.gate.ApplyPlan(q, plan, true) // a form removes only what somebody has pointed at
+	_, err = c.applyAndWarn(q, plan, true) // a form removes only what somebody has pointed at
+	return err
 }
 
 // addPasted is importMailboxes for a form that saves at once. One fault refuses all: with "recipients: listed",
@@ -258,7 +264,7 @@ func (c *Pages) addPasted(q *web.Call, list mailboxes.List) (done web.Note, _ im
 	case len(found.Taken) == 0:
 		return done, imports.RemarkGroups{}, web.BadInput("", "There is no address in this text.")
 	}
-	_, err = c.editMailboxes(q, list, findMailboxes(found, list, counts), nil)
+	err = c.editMailboxes(q, list, findMailboxes(found, list, counts), nil)
 	if done.Head = fmt.Sprintf("%d added", len(counts.New)); counts.Known > 0 {
 		done.Text = fmt.Sprintf("Already in the list: %d.", counts.Known)
 	}

@@ -3,6 +3,7 @@ package tenants
 import (
 	"embed"
 
+	"sluice/console/internal/heldmail"
 	"sluice/console/internal/settings"
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
@@ -18,16 +19,17 @@ type Pages struct {
 	Site     web.Site
 	site     backend.Site[web.Tenant, web.DNSRecord]
 	settings *settings.Pages
+	held     *heldmail.Pages
 
 	counts countReader
 	orders orders
 }
 
 // New returns the pages. Call Close when they are no longer needed.
-func New(from *web.Core, settingPages *settings.Pages) *Pages {
+func New(from *web.Core, settingPages *settings.Pages, held *heldmail.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
-		Site: from.Config.Site, site: from.Backend, settings: settingPages,
+		Site: from.Config.Site, site: from.Backend, settings: settingPages, held: held,
 	}
 }
 

@@ -272,6 +272,8 @@ type mailboxBook interface {
 	// MailboxIndex returns the lists, or nil if the Book has none.
 	MailboxIndex() *mailboxes.Index
 	PutMailboxes(ctx context.Context, who string, plan *mailboxes.Plan) error
+	// People returns a mailboxes.Foreseer, or nil.
+	People() policy.People
 }
 
 // Records are a Book that cannot be changed.
@@ -288,6 +290,8 @@ type KindLister interface {
 type plainBook struct{}
 
 func (plainBook) All(string) iter.Seq[settings.Record] { return func(func(settings.Record) bool) {} }
+
+func (plainBook) People() policy.People { return nil }
 
 func (plainBook) MailboxIndex() *mailboxes.Index { return nil }
 

@@ -1,0 +1,158 @@
+package heldmail
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"sluice/console/internal/web"
+	"sluice/internal/tenant/tenure"
+	"sluice/internal/vault"
+	"sluice/internal/vault/vaultaccess"
+	"sluice/settings"
+)
+
+const (
+	// countTime is how long a request waits for the stores to count mail: 10 s.
+	countTime = 10 * time.Second
+	// mostChecked is the number of addresses that one request is checked for: 1,000. The work grows with its square.
+	mostChecked = 1000
+)
+
+// FindBelongings returns what each of some addresses has under its own name, unless that is nothing. It reads no message,
+// and checks no rights. After an error of the vault, the result still has all lists.
+func (c *Pages) FindBelongings(ctx context.Context, addresses []string) (_ map[string]web.Belongings, err error) {
+	ctx, cancel := context.WithTimeout(ctx, countTime)
+	defer cancel()
+	byTenant, stored := map[string][]string{}, map[string]int{}
+	for _, address := range addresses {
+		if tenant, ours := c.setup.TenantOf(address); ours && c.site.TenureOf(address).Lent == 0 { // or its mail is hidden already
+			byTenant[tenant] = append(byTenant[tenant], address)
+		}
+	}
+	for _, some := range byTenant {
+		if err == nil && c.setup.HasVault() {
+			err = c.countStored(ctx, some, stored)
+		}
+	}
+	all := map[string]web.Belongings{}
+	for _, address := range addresses {
+		b := web.Belongings{Stored: stored[address]}
+		if c.setup.RecordOwner(address) == address {
+			b.Entries = c.listEntries(address)
+		}
+		if !b.IsEmpty() {
+			all[address] = b
+		}
+	}
+	return all, vaultError(err)
+}
+
+func (c *Pages) listEntries(mailbox string) []settings.Record {
+	return slices.Concat(c.Book.Of(mailbox, settings.Block), c.Book.Of(mailbox, settings.Allow))
+}
+
+// countStored adds to counts the mail of the present holders of one tenant's addresses. It goes by the entries' names,
+// as the cards of copies may be sealed to the tenant's own key.
+func (c *Pages) countStored(ctx context.Context, addresses []string, counts map[string]int) error {
+	type holder struct {
+		address string
+		since   time.Time
+	}
+	shelves, byBox := c.MailFor(nil).access().Shelves, map[string]holder{}
+	scope := vault.OfMailboxes(c.site.TenureOf(addresses[0]).Names, addresses)
+	for _, shelf := range []vault.Shelf{vault.Waiting, vault.Held, vault.Copy} {
+		for e, err := range shelves.Walk(ctx, vault.Query{Shelf: shelf, Scope: scope}) {
+			if err != nil {
+				return err
+			}
+			h, known := byBox[e.Box]
+			if !known {
+				if i := slices.IndexFunc(addresses, func(a string) bool { return shelves.Covers(vault.OfAddresses(a), e.ID) }); i >= 0 {
+					h = holder{addresses[i], tenure.Time(c.site.TenureOf(addresses[i]).FindStart().Since).Truncate(time.Second)}
+				}
+				byBox[e.Box] = h
+			}
+			if e.Sent.IsZero() && !e.Time.Before(h.since) {
+				counts[h.address]++
+			}
+		}
+	}
+	return nil
+}
+
+// FindLosses returns those of some changes that lose something, with their Belongings. Call it before they are saved.
+func (c *Pages) FindLosses(q *web.Call, changes []web.Loss) web.Losses {
+	var losses web.Losses
+	if len(changes) > mostChecked {
+		changes, losses.Unchecked = changes[:mostChecked], fmt.Sprintf("Only the first %d addresses were checked for stored mail and lists.", mostChecked)
+	}
+	var addresses []string
+	for _, l := range changes {
+		addresses = append(addresses, l.Address)
+	}
+	belongings, err := c.FindBelongings(q.Context(), addresses)
+	if err != nil {
+		losses.Unchecked = "The stores did not answer in time, so stored mail of these addresses may be hidden without being named here."
+	}
+	for _, l := range changes {
+		if l.Belongings = belongings[l.Address]; !l.IsEmpty() {
+			losses.All = append(losses.All, l)
+		}
+	}
+	losses.MayKeep = !slices.ContainsFunc(losses.All, func(l web.Loss) bool { return l.To != "" && !c.mayPass(q.Who, l.Address, l.To) })
+	return losses
+}
+
+// mayPass reports whether p may give the stored mail of an address to a mailbox.
+func (c *Pages) mayPass(p *web.Person, address, to string) bool {
+	theirs, _ := c.setup.TenantOf(address)
+	tenant, ours := c.setup.TenantOf(to)
+	return ours && (p.All || tenant == theirs && c.rights.Over(p, address) >= web.Admin)
+}
+
+// KeepBelongings gives the mailboxes what their new addresses had, if the form asks for that. The change itself is saved
+// already, so a failure is a warning.
+func (c *Pages) KeepBelongings(q *web.Call, losses web.Losses) {
+	if q.Form("keep") == "" || !losses.MayKeep {
+		return
+	}
+	q.AllowTime(upkeepTime)
+	for _, l := range losses.All {
+		if to := c.setup.RecordOwner(l.To); l.To != "" && c.mayPass(q.Who, l.Address, to) { // l.To may be an alias itself
+			l.To = to
+			if err := c.handOver(q, l); err != nil {
+				q.Once.Warnings = append(q.Once.Warnings, l.String()+" Not all of it was handed over: "+c.log.FailureOf(err).Text)
+			}
+		} else if l.To != "" {
+			q.Once.Warnings = append(q.Once.Warnings, l.String())
+		}
+	}
+}
+
+var errSomeLeft = web.Conflict("", "Some messages do not open here, or are being delivered.")
+
+// handOver copies the entries about senders of whom the mailbox has said nothing, and passes the mail on.
+func (c *Pages) handOver(q *web.Call, l web.Loss) error {
+	decided := map[string]bool{}
+	for _, r := range c.listEntries(l.To) {
+		decided[r.Name] = true
+	}
+	var copies []settings.Change
+	for _, r := range l.Entries {
+		if r.Owner = l.To; !decided[r.Name] {
+			copies = append(copies, r.Change)
+		}
+	}
+	listsErr := c.gate.Save(q, copies)
+	if l.Stored == 0 {
+		return listsErr
+	}
+	passed, err := c.MailFor(q.Who).pass(q, vaultaccess.Person{Names: c.setup.Tenures(), Address: l.Address, Present: true}, l.To)
+	if err == nil && passed.Left > 0 {
+		err = errSomeLeft
+	}
+	return cmp.Or(listsErr, err)
+}

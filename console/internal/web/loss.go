@@ -1,0 +1,104 @@
+package web
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"sluice/internal/tenant/mailboxes"
+	"sluice/settings"
+)
+
+// Belongings are what an address has under its own name.
+type Belongings struct {
+	Stored  int               // quarantined messages, copies and spooled mail in the vault
+	Entries []settings.Record // of its allow and block lists
+}
+
+// IsEmpty reports whether there is neither mail nor an entry.
+func (b Belongings) IsEmpty() bool { return b.Stored == 0 && len(b.Entries) == 0 }
+
+// A Loss is a change of where an address leads, with the Belongings that it takes out of their owner's reach.
+type Loss struct {
+	Address string
+	From    string // the mailbox whose additional address it is, or ""
+	To      string // the mailbox to which it will lead; "": it leaves the list of mailboxes
+	Belongings
+}
+
+// String describes l in words that are true both before the change and after it.
+func (l Loss) String() string {
+	var parts []string
+	if l.Stored > 0 {
+		parts = append(parts, "stored mail ("+CountMessages(l.Stored)+")")
+	}
+	var entries []string
+	for _, r := range l.Entries {
+		entries = append(entries, r.Kind+" "+r.Name)
+	}
+	if entries != nil {
+		parts = append(parts, "lists ("+NameFirst(entries)+")")
+	}
+	text := fmt.Sprintf("%s has %s.", l.Address, strings.Join(parts, " and "))
+	if l.To == "" && l.From != "" {
+		return text + " Without this address, " + l.From + " does not see that mail."
+	}
+	if l.To == "" {
+		return text + " Once it is removed, listing it again brings nothing back until an admin answers “Same person” under Who is who."
+	}
+	if l.Stored > 0 {
+		text += " While it leads to " + l.To + ", only admins see that mail, unless they pass it on."
+	}
+	if entries != nil {
+		text += " Only the lists of " + l.To + " count for an address that leads there."
+	}
+	return text
+}
+
+// Losses are those of one request.
+type Losses struct {
+	All []Loss
+	// Unchecked says why there may be more, or is "".
+	Unchecked string
+	// MayKeep is true if the visitor may give all the Belongings to the mailboxes.
+	MayKeep bool
+}
+
+// mostLosses is the number of Losses that an answer describes: 20.
+const mostLosses = 20
+
+// Sentences returns the warnings of a page or of the API.
+func (l Losses) Sentences() (all []string) {
+	for _, one := range l.All[:min(len(l.All), mostLosses)] {
+		all = append(all, one.String())
+	}
+	if more := len(l.All) - mostLosses; more > 0 {
+		all = append(all, fmt.Sprintf("Further addresses with stored mail or lists: %d.", more))
+	}
+	if l.Unchecked != "" {
+		all = append(all, l.Unchecked)
+	}
+	return all
+}
+
+// OffersKeeping reports whether there is a mailbox to which the visitor can give something.
+func (l Losses) OffersKeeping() bool {
+	return l.MayKeep && slices.ContainsFunc(l.All, func(one Loss) bool { return one.To != "" })
+}
+
+// Seen is for a form that confirms l. It stays the same while further mail arrives, and is "" if nothing is lost.
+func (l Losses) Seen() (seen string) {
+	for _, one := range l.All {
+		seen += one.Address + " " + one.To + " "
+	}
+	return strings.TrimSpace(seen + l.Unchecked)
+}
+
+// Foresee returns what the addresses of a plan would keep, if it were saved.
+func (c *Gate) Foresee(plan *mailboxes.Plan) mailboxes.Foresight {
+	plan.Roles = c.site.Roles()
+	if book, is := c.lists.People().(mailboxes.Foreseer); is {
+		return book.Foresee(plan)
+	}
+	return func(string) (keepsMail, keepsLists bool) { return false, false }
+}
