@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"regexp"
@@ -91,6 +92,32 @@ func TestThreeLinksAnHour(t *testing.T) {
 	w.stranger().press("/login", "address", "ann@school.test")
 	if w.mailed("ann@school.test") == "" {
 		t.Error("no link after an hour")
+	}
+}
+
+func TestLinksThatWereNotSent(t *testing.T) {
+	w, tried := newWorld(t), 0
+	working := w.Deliver
+	ask := func(n int) (sent int) {
+		for range n {
+			if page := text(w.stranger().press("/login", "address", "ann@school.test")); !strings.Contains(page, "mail server is down") {
+				t.Fatal(page)
+			}
+			if w.mailed("ann@school.test") != "" {
+				sent++
+			}
+		}
+		return sent
+	}
+	w.Deliver = func(context.Context, string, []byte) bool { tried++; return false }
+	if ask(20); tried != 10 {
+		t.Errorf("%d attempts in an outage", tried)
+	}
+	w.pass(15 * time.Minute)
+	ask(4)
+	w.Deliver = working
+	if sent := ask(5); sent != 3 {
+		t.Errorf("%d links after it", sent)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,6 +21,10 @@ const (
 	// maxLinks is the largest number of sign-in links for one address in LinkWindow, whoever asks.
 	maxLinks   = 3
 	LinkWindow = time.Hour
+	// maxAttempts bounds the links for one address that are tried in attemptWindow, sent or not: 10 in 15 minutes. Each
+	// asks a server. The window is short, so that nobody stays locked out for long after an outage.
+	maxAttempts   = 10
+	attemptWindow = 15 * time.Minute
 	// maxRemembered is the number of addresses for which links are counted: 100,000, in about 20
 	// MB. If more addresses request links within an hour, some may get a fourth one.
 	maxRemembered = 100_000
@@ -37,36 +42,57 @@ type links struct {
 	running sync.WaitGroup
 	sending chan struct{}
 	mu      sync.Mutex // guards the rest
-	sent    *simplelru.LRU[[32]byte, []time.Time]
+	recent  *simplelru.LRU[[32]byte, allowance]
 	minute  time.Time // when the current minute began
-	started int       // links sent in it
+	started int       // links tried in it
+}
+
+// An allowance has the times of one address's links, the oldest first.
+type allowance struct {
+	tried []time.Time
+	sent  []time.Time // with those that are being sent
 }
 
 func newLinks() *links {
-	sent, err := simplelru.NewLRU[[32]byte, []time.Time](maxRemembered, nil)
+	recent, err := simplelru.NewLRU[[32]byte, allowance](maxRemembered, nil)
 	if err != nil {
 		panic(err) // only for a size below 1
 	}
-	return &links{sending: make(chan struct{}, maxSending), sent: sent}
+	return &links{sending: make(chan struct{}, maxSending), recent: recent}
 }
 
 // may reports whether another link may be sent to an address. If so, it counts that link.
 func (l *links) may(address [32]byte, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	times, _ := l.sent.Get(address)
-	for len(times) > 0 && now.Sub(times[0]) >= LinkWindow {
-		times = times[1:]
-	}
+	a, _ := l.recent.Get(address)
+	a.tried, a.sent = dropOlder(a.tried, now.Add(-attemptWindow)), dropOlder(a.sent, now.Add(-LinkWindow))
 	if now.Sub(l.minute) >= time.Minute {
 		l.minute, l.started = now, 0
 	}
-	if len(times) >= maxLinks || l.started >= maxPerMinute {
+	if len(a.sent) >= maxLinks || len(a.tried) >= maxAttempts || l.started >= maxPerMinute {
 		return false
 	}
 	l.started++
-	l.sent.Add(address, append(times, now))
+	l.recent.Add(address, allowance{append(a.tried, now), append(a.sent, now)})
 	return true
+}
+
+// giveBack notes that the link which may has counted at a time was not sent.
+func (l *links) giveBack(address [32]byte, at time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	a, _ := l.recent.Get(address)
+	if i := slices.IndexFunc(a.sent, at.Equal); i >= 0 {
+		l.recent.Add(address, allowance{a.tried, slices.Delete(a.sent, i, i+1)})
+	}
+}
+
+func dropOlder(times []time.Time, limit time.Time) []time.Time {
+	for len(times) > 0 && !times[0].After(limit) {
+		times = times[1:]
+	}
+	return times
 }
 
 // wantedBy returns the page of this console to which a request's sign-in should lead, or "".
@@ -125,24 +151,36 @@ func (c *Pages) sendLink(q *web.Call) (any, error) {
 	return loginPage{Address: web.Plain(typed), Asked: true, Action: web.LoginPath(wanted)}, nil
 }
 
+// mailLink sends a link, if the address may have one now.
 func (c *Pages) mailLink(address, wanted string, l *language.Language) {
+	_, ours := c.setup.TenantOf(address)
+	key, now := c.sessions.Keys().Hash(web.SignInPurpose, address), c.setup.Now()
+	// At a foreign domain only staff get a link, or anybody could make us write to anybody.
+	if !ours && c.rights.PersonAt(address).Highest() <= web.User || !c.links.may(key, now) {
+		return
+	}
+	if !c.deliverLink(address, wanted, l) {
+		c.links.giveBack(key, now)
+	}
+}
+
+// deliverLink reports whether a server has taken a link for an address.
+func (c *Pages) deliverLink(address, wanted string, l *language.Language) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
 	_, ours := c.setup.TenantOf(address)
-	// At a foreign domain only staff get a link, or anybody could make us write to anybody.
-	if !ours && c.rights.PersonAt(address).Highest() <= web.User || !c.links.may(c.sessions.Keys().Hash(web.SignInPurpose, address), c.setup.Now()) {
-		return
-	}
 	if !ours && !c.site.RelaysTo(policy.DomainOf(address)) {
 		c.log.Logger().Warn(`no sign-in link for an operator, admin or helpdesk, as no route takes his mail; "sluice console" prints one`, "domain", policy.DomainOf(address))
-		return
+		return false
 	}
 	if ours && !c.Site.Takes(ctx, address) {
-		return
+		return false
 	}
 	if message, err := c.LinkMail(address, wanted, l); err != nil || !c.deliver(ctx, address, message) {
 		c.log.Logger().Warn("sign-in link not delivered") // the log line of its transaction says why
+		return false
 	}
+	return true
 }
 
 // signIn opens a link. It only sets a cookie in this browser, so a scanner that follows links
