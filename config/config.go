@@ -216,6 +216,9 @@ type Tenant struct {
 	Brand   Brand    `key:"brand" doc:"The tenant's own name, logo and colour. What it does not set is as at the top level."`
 	SealTo  []string `key:"seal_to" single:"yes" doc:"Public age keys (age1…) that alone open the tenant's copies. The console then cannot search or restore them; their owner exports them. Unset: vault.key opens them."`
 	OIDC    OIDC     `key:"oidc" doc:"Single sign-on to the console for the tenant's addresses. It gives no rights outside the tenant. See console.md#single-sign-on."`
+
+	OutageAddress string `key:"outage_address" doc:"An address at another provider. It is told when the tenant's servers have been down for ten minutes, and when they are back. It gets no rights. See tenants.md#get-through-an-outage."`
+
 	Level
 	People
 	Directory

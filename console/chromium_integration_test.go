@@ -67,6 +67,7 @@ const octets = `performance.getEntries().reduce((n, e) => n + (e.transferSize ||
 const fields = `
 	const set = (selector, text) => { const f = document.querySelector(selector); if (f) f.value = text };
 	set("[name=address]", "ann@school.test"); set("[name=entries]", "photos@vogt.test\nmuseum.test"); set("[name=quarantine]", "8");
+	set("[name=addresses]", "lab@school.test");
 	set("[name=aliases]", "Name,Alias,Mailbox\nLab,lab@school.test,tom@school.test\nArt,art@school.test,x@far.test"); 0`
 
 // TestPagesInChromium looks at every page in a real browser: light and dark, on a phone and on a

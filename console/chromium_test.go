@@ -37,6 +37,7 @@ var screens = []screen{
 	{"aliases-preview", "user", "it@school.test", "/settings/tenant:school?section=aliases", `[action="?import"] button`},
 	{"settings", "user", "it@school.test", "/settings/tenant:school", ""},
 	{"settings-try", "user", "it@school.test", "/settings/tenant:school", "[value=try]"},
+	{"settings-servers", "user", "it@school.test", "/settings/tenant:school?section=domains", ""},
 	{"rules", "operator", "", "/rules/tenant:school", ""},
 	{"report", "operator", "", "/reports", ""},
 	{"reportdetails", "operator", "", "/reports/anns", ""},

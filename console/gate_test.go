@@ -103,6 +103,7 @@ var trials = []trial{
 	{"tenant:school", backend.SummaryKind, "", "yes", "aAo", "aAo"},
 	{"tenant:school", backend.LLMKind, "", "off", "aAo", "o"},
 	{"school.test", backend.AppealKind, "operators", wronglyRejected, "haHAo", "haHAo"},
+	{"tenant:school", backend.OutageKind, "", "it@far.test", "aAo", "o"},
 	{"tenant:", backend.LLMKind, "", "off", "o", "o"},
 	{"tenant:", backend.ChecklistKind, "dns", "skipped", "o", "o"},
 	{ann, settings.Release, springFair, "yes", "uhaHAo", "haHAo"},

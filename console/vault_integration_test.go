@@ -44,6 +44,7 @@ func TestLossesInChromium(t *testing.T) {
 	}
 	w.lookAt(t, []screen{
 		{"losses-alias", "user", admin, "/settings/tenant:school?section=aliases", `[action="?import"] button`},
+		{"losses-address", "user", admin, schoolBoxes + "?edit=" + ann, ".add .go"},
 		{"losses-removal", "user", admin, schoolBoxes, "[name=ask]"},
 	}, func(scheme string, width int64) bool { return (scheme == "light") == (width == 320) })
 }

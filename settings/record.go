@@ -141,6 +141,7 @@ var kinds = []kind{
 	{84, factor.Setting, tenants, checkSecondFactor, 0, false},
 	{authenticatorNumber, factor.Kind, mailboxes, checkAuthenticator, 0, false},
 	{87, llmKind, tenants, checkLLM, 0, true},
+	{89, outageKind, tenants, checkOutageAddress, 0, false},
 	{96, rejectionKind, tenants, checkAccess, day, false},
 	{97, appealKind, domains, checkAccess, 0, false},
 	{signedOutNumber, tenure.SignedOut, mailboxes | tenants, checkAccess, day, false},

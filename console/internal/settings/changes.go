@@ -227,6 +227,7 @@ var kindWords = map[string]struct {
 	backend.SummaryKind:    {"Weekly summary on", "Weekly summary off", false},
 	backend.ChecklistKind:  {"Checklist: %s ticked off", "Checklist: %s open again", false},
 	backend.LLMKind:        {"Language model turned off", "Language model as the operator has set it", false},
+	backend.OutageKind:     {"Address for outages", "", true},
 	backend.RejectionKind:  {"Copies of %s rejected", "Copies of %s no longer rejected", false},
 	backend.AppealKind:     {"Operators asked to end a rejection", "Request to end a rejection declined or withdrawn", false},
 }

@@ -47,7 +47,7 @@ func describeValue(l *language.Language, kind, value string) []string {
 		return []string{language.Named(value).Name}
 	case kind == settings.Sensitivity && l.Code != language.English.Code:
 		return []string{l.Text(language.Capitalise(value))}
-	case kind == settings.SubjectMark && value == " ":
+	case value == " ":
 		return []string{l.Text("none")}
 	case kind != settings.Digest && kind != settings.Key && kind != settings.Spool:
 		return []string{value}

@@ -7,6 +7,7 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/routing"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 	"sluice/settings"
 )
@@ -36,7 +37,7 @@ func TestChangesInWords(t *testing.T) {
 func TestNoChangeShowsJSON(t *testing.T) {
 	hasText := map[string]bool{
 		routing.TLS: true, settings.Threshold: true, settings.Sensitivity: true, settings.SubjectMark: true, settings.Language: true,
-		settings.Alias: true, settings.Servers: true, settings.Recipients: true,
+		settings.Alias: true, settings.Servers: true, settings.Recipients: true, backend.OutageKind: true,
 	}
 	var all []change
 	for _, kind := range settings.Kinds() {

@@ -113,6 +113,14 @@ func (all layers) trace(f field, read func(layer) string) *field {
 	return &f
 }
 
+// formatOptional returns a layer's value of a text that can be set to nothing.
+func formatOptional(text *string) string {
+	if text == nil {
+		return ""
+	}
+	return cmp.Or(*text, setToNothing)
+}
+
 // formatPoints returns points with all their digits, or "" for nil.
 func formatPoints(points *float64) string {
 	if points == nil {

@@ -10,6 +10,7 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/group"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/settings"
@@ -27,7 +28,7 @@ var sections = []section{
 	{"points", "Rule points", "", (*Pages).listPointCards},
 	{"rules", "Files and rules", "", nil},
 	{"digest", "Digest and appearance", "digest language brand", (*Pages).listDigestCards},
-	{"domains", "Domains and servers", "servers recipients", (*Pages).listServerCards},
+	{"domains", "Domains and servers", "servers recipients outage_address", (*Pages).listServerCards},
 	{"aliases", "Aliases", "aliases", nil},
 	{"staff", "Staff", "admins helpdesk second_factor", (*Pages).listStaffCards},
 	{"advanced", "Advanced", "", (*Pages).listAdvancedCards},
@@ -114,12 +115,8 @@ func (c *Pages) listSpamCards(q *web.Call, page *SettingsPage, from layers) []ca
 			strictness = append(strictness, &f)
 		}
 	}
-	mark := from.trace(field{Name: "subject_mark", Label: "Subject tag", Hint: "Put before the subject of tagged mail. Leave it empty for no tag."}, func(l layer) string {
-		if l.SubjectMark == nil {
-			return ""
-		}
-		return cmp.Or(*l.SubjectMark, setToNothing)
-	})
+	mark := from.trace(field{Name: "subject_mark", Label: "Subject tag", Hint: "Put before the subject of tagged mail. Leave it empty for no tag."},
+		func(l layer) string { return formatOptional(l.SubjectMark) })
 	var model *field
 	if use := page.LLM; use != nil && (use.On || use.TurnedOff) {
 		f := field{Name: "llm", Label: "Use the model", Source: fromFile, Menu: makeMenu("", "On", "off", "Off")}
@@ -205,6 +202,10 @@ func (c *Pages) listServerCards(_ *web.Call, page *SettingsPage, from layers) []
 				Name: "recipients", Label: "Which addresses exist", Value: "server", Menu: makeMenu("server", "Ask the mail server", "listed", "Only listed mailboxes"),
 				Hint: "Aliases and postmaster need not be listed.",
 			}, func(l layer) string { return l.Recipients })),
+		page.makeCard("outages", "Outages", "We write to this address when your mail servers have been down for ten minutes, and when they are back.",
+			page.listOwnLayers().trace(field{
+				Name: backend.OutageKind, Label: "Outside address", Hint: "One that works without your servers. It gets no rights here. Leave it empty for no notices.",
+			}, func(l layer) string { return formatOptional(l.OutageAddress) })),
 	}
 }
 

@@ -80,6 +80,7 @@ var settable = []setting{
 	{"recipients", settings.Recipients, changeText(settings.Recipients)},
 	{"ldap", settings.LDAP, (*Pages).changeLDAP},
 	{backend.LLMKind, backend.LLMKind, changeText(backend.LLMKind)},
+	{backend.OutageKind, backend.OutageKind, changeText(backend.OutageKind)},
 }
 
 // mayChange returns which of an owner's settings p may change.
@@ -118,6 +119,9 @@ func (c *Pages) settingsOf(p *web.Person, owner string) *SettingsPage {
 	c.addSecondFactor(page, p)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is && name != "" {
 		page.Now.Domains = c.setup.Tenant(name).Domains
+		page.Now.OutageAddress = cmp.Or(page.Set.OutageAddress, page.File.OutageAddress)
+	} else {
+		page.May[backend.OutageKind] = false
 	}
 	page.Now.TLS = c.setup.FindTLS(owner)
 	c.addListSettings(page, p)

@@ -113,6 +113,7 @@ var guards = map[string]guard{
 	backend.SummaryKind:    {tenant: everybodysRight, check: (*Gate).checkSummary},
 	backend.ChecklistKind:  {tenant: operatorsRight},
 	backend.LLMKind:        {tenant: settingsRight},
+	backend.OutageKind:     {tenant: settingsRight},
 	backend.RejectionKind:  {tenant: operatorsRight, final: true, access: true},
 	backend.AppealKind:     {domain: everybodysRight, check: (*Gate).checkAppeal},
 }

@@ -18,6 +18,7 @@ import (
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/tenant/tenure"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -178,6 +179,9 @@ func (c *Setup) Changed(owner string) (v Values) {
 	}
 	if word := one(factor.Setting); word != nil {
 		v.SecondFactor = *word
+	}
+	if address := one(backend.OutageKind); address != nil {
+		v.OutageAddress = new(strings.TrimSpace(*address))
 	}
 	if mode := one(routing.TLS); mode != nil {
 		v.TLS = *mode

@@ -88,6 +88,8 @@ type Values struct {
 	LDAP       json.RawMessage `json:"ldap,omitempty"`
 	// SecondFactor (optional or required) is for tenants. Only the console sets it.
 	SecondFactor string `json:"second_factor,omitempty"`
+	// OutageAddress is told when a tenant's servers are down. An empty one takes the place of the file's.
+	OutageAddress *string `json:"outage_address,omitempty"`
 	// Banned has the words and links of the owner's own level. Only admins get them.
 	Banned banlist.Entries `json:"banned,omitzero"`
 	// Allow and Block are the entries of the lists, which have a page and a path of their own.

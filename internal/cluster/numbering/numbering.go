@@ -33,7 +33,7 @@ const (
 	SuspensionRegister = 72 // internal/filter/abuse: a sender's suspension, or its end
 	NoticeRegister     = 73 // internal/filter/abuse: which pod tells the admins, or that one has
 
-	FeedbackRegister = 80 // internal/problem/feedback: until when somebody was told of users' requests and reports
+	FeedbackRegister = 80 // internal/problem/feedback: until when somebody was told of users' requests and reports; what a tenant was told of its servers
 )
 
 // Kinds of calls, for Call and Handle.

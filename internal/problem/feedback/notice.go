@@ -80,3 +80,33 @@ func formatCount(n int, noun string) string {
 	}
 	return fmt.Sprintf("%d %ss", n, noun)
 }
+
+// An OutageNotice says that a tenant's servers are down, or back. Its reader may have no rights, so it names no server,
+// and quotes no reply.
+type OutageNotice struct {
+	Tenant string
+	IsDown bool
+	Since  time.Time
+}
+
+// Subject returns the news in one line.
+func (n OutageNotice) Subject() string {
+	if n.IsDown {
+		return "The mail server of " + n.Tenant + " is down"
+	}
+	return "The mail server of " + n.Tenant + " is back"
+}
+
+// Text returns the mail's text, with its time in a zone. spools is true if the tenant has a spool.
+func (n OutageNotice) Text(zone *time.Location, spools bool) string {
+	since, waiting := n.Since.In(zone).Format("2 January 15:04 MST"), "waits with its senders, who try again for some days"
+	if spools {
+		waiting = "is stored here or " + waiting
+	}
+	text := fmt.Sprintf("The mail server of %s has been answering again since %s.\nMail that has waited is delivered at its next attempt.\n", n.Tenant, since)
+	if n.IsDown {
+		text = fmt.Sprintf("The mail server of %s has taken no mail since %s.\nNo mail is lost yet: it %s.\n\n", n.Tenant, since, waiting) +
+			"You get another notice when the server is back. If it keeps failing, that can take some hours longer.\n"
+	}
+	return text + fmt.Sprintf("\nYou get this mail because %s has named your address for outages, at most %d times a day.\n", n.Tenant, mostOutageNotices)
+}

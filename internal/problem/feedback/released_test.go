@@ -15,7 +15,8 @@ func TestReleasedNoticeIsRemembered(t *testing.T) {
 	}
 	s := &Sender{Pods: memory, Keys: released.Keys()}
 	want := progress{Told: 0x66418c441e969, Next: 0x66419302455d0, Heard: 0x66418c441e969}
-	if got, err := s.read(t.Context(), "ops@school.test"); got != want || err != nil {
+	var got progress
+	if err := s.read(t.Context(), s.keyOf(readerPurpose, "ops@school.test"), &got); got != want || err != nil {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 }

@@ -1,8 +1,8 @@
 // Package feedback mails staff what their users tell them: requests for quarantined mail, and delivered mail that
-// several have reported as spam.
+// several have reported as spam. In the same rounds it tells a tenant's outside address of an outage of its servers.
 //
-// Both are read from the records that exist anyway. A register for each reader says until when he was told. Nothing here
-// is a problem of the status, or any user could trip the monitoring.
+// Requests and reports are read from the records that exist anyway. A register for each reader says until when he was
+// told. Neither is a problem of the status, or any user could trip the monitoring.
 package feedback
 
 import (
@@ -44,9 +44,10 @@ type Pods interface {
 	Save(ctx context.Context, kind byte, key [16]byte, value []byte, life time.Duration) error
 }
 
-// A Sender is one pod's part. All fields are required.
+// A Sender is one pod's part. All fields but Outages are required.
 type Sender struct {
 	Source
+	Outages *Outages
 	Pods    Pods
 	Keys    seal.Keys
 	Readers func(tenant string) []string
@@ -94,11 +95,15 @@ func (s *Sender) Round(ctx context.Context) {
 			}
 		}
 	}
+	isLate := func() bool { return ctx.Err() != nil || s.Now().Sub(begin) > slot-spread } // the next pod has to know what this one has begun
 	for to, items := range byReader {
-		if ctx.Err() != nil || s.Now().Sub(begin) > slot-spread { // the next pod has to know what this one has begun
+		if isLate() {
 			return
 		}
 		s.tell(ctx, to, items, until)
+	}
+	if s.Outages != nil {
+		s.tellOutages(ctx, isLate)
 	}
 }
 
@@ -107,8 +112,8 @@ func (s *Sender) Round(ctx context.Context) {
 func (s *Sender) listUnheard(ctx context.Context, readers []string, items []item, until int64) (unheard []item) {
 	var heard, bounced int64
 	for _, to := range readers {
-		p, err := s.read(ctx, to)
-		if err != nil || p.Bounced == 0 || p.Bounced > until {
+		var p progress
+		if err := s.read(ctx, s.keyOf(readerPurpose, to), &p); err != nil || p.Bounced == 0 || p.Bounced > until {
 			return nil
 		}
 		heard, bounced = max(heard, p.Heard), max(bounced, p.Bounced)
@@ -124,14 +129,15 @@ func (s *Sender) listUnheard(ctx context.Context, readers []string, items []item
 
 // tell sends a reader one notice about the items that are new to him and still open.
 func (s *Sender) tell(ctx context.Context, to string, items []item, until int64) {
-	now := s.Now()
-	p, err := s.read(ctx, to)
+	key, now := s.keyOf(readerPurpose, to), s.Now()
+	var p progress
+	err := s.read(ctx, key, &p)
 	items = slices.DeleteFunc(items, func(i item) bool { return i.time <= p.Told })
 	if err != nil || len(items) == 0 || now.UnixMicro() < p.Next {
 		return
 	}
 	p.Next = now.Add(retryPause).UnixMicro()
-	if s.write(ctx, to, p) != nil { // keeps other pods away
+	if s.write(ctx, key, p) != nil { // keeps other pods away
 		return
 	}
 	done := progress{Told: until, Heard: p.Heard, Bounced: p.Bounced}
@@ -149,29 +155,37 @@ func (s *Sender) tell(ctx context.Context, to string, items []item, until int64)
 		}
 		done.Next = now.Add(pause).UnixMicro()
 	}
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), spread) // or a stop would repeat the notice
-	defer cancel()
-	_ = s.write(last, to, done) // the stores have it all the same
+	s.writeLast(ctx, key, done)
 }
 
-func (s *Sender) read(ctx context.Context, reader string) (p progress, err error) {
-	value, found, err := s.Pods.Lookup(ctx, numbering.FeedbackRegister, s.keyOf(reader))
+// read decodes a register into a *progress or an *outage, if there is one.
+func (s *Sender) read(ctx context.Context, key [16]byte, into any) error {
+	value, found, err := s.Pods.Lookup(ctx, numbering.FeedbackRegister, key)
 	if found {
-		_, err = binary.Decode(value, binary.BigEndian, &p)
+		_, err = binary.Decode(value, binary.BigEndian, into)
 	}
-	return p, err
+	return err
 }
 
-func (s *Sender) write(ctx context.Context, reader string, p progress) error {
-	key := s.keyOf(reader)
-	value, _ := binary.Append(nil, binary.BigEndian, p) // the size is fixed
-	soon, cancel := context.WithTimeout(ctx, spread/2)  // a slow store gets it later
+func (s *Sender) write(ctx context.Context, key [16]byte, state any) error {
+	value, _ := binary.Append(nil, binary.BigEndian, state) // the size is fixed
+	soon, cancel := context.WithTimeout(ctx, spread/2)      // a slow store gets it later
 	defer cancel()
 	s.Keep(soon, persist.Write{Key: key, Value: value, Life: life})
 	return s.Pods.Save(ctx, numbering.FeedbackRegister, key, value, life)
 }
 
-func (s *Sender) keyOf(reader string) [16]byte {
-	sum := s.Keys.Hash("feedback 1", reader)
+// writeLast is write after a notice. It outlasts ctx, or a stop would repeat the notice.
+func (s *Sender) writeLast(ctx context.Context, key [16]byte, state any) {
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), spread)
+	defer cancel()
+	_ = s.write(last, key, state) // the stores have it all the same
+}
+
+// The purpose of a register's key has the version of its format.
+const readerPurpose, outagePurpose = "feedback 1", "outage 1"
+
+func (s *Sender) keyOf(purpose, name string) [16]byte {
+	sum := s.Keys.Hash(purpose, name)
 	return [16]byte(sum[:16])
 }

@@ -26,6 +26,7 @@ type world struct {
 	t       *testing.T
 	now     time.Time
 	pods    []*Sender
+	outages *Outages
 	stored  map[[16]byte][]byte
 	got     map[string][]Notice
 	bounces map[string]bool
@@ -82,7 +83,7 @@ func (w *world) restart() {
 	w.pods = nil
 	for _, members := range [][]string{{"a", "b", "old"}, {"b", "a", "old"}} {
 		w.pods = append(w.pods, &Sender{
-			Source: w.Source, Pods: pod{memory, members}, Keys: seal.New([]byte("secret")), Now: w.clock, Send: w.send,
+			Source: w.Source, Outages: w.outages, Pods: pod{memory, members}, Keys: seal.New([]byte("secret")), Now: w.clock, Send: w.send,
 			Readers:   func(tenant string) []string { return readers[tenant] },
 			Operators: func() []string { return []string{"ops"} },
 			Keep:      func(_ context.Context, one persist.Write) { w.stored[one.Key] = one.Value },

@@ -5,6 +5,9 @@ import (
 	"sluice/internal/tenant/mxwatch"
 )
 
+// OutageKind is the kind of the record with the address that is told when a tenant's servers are down.
+const OutageKind = "outage_address"
+
 // Health says how the site and each tenant are. It answers from memory, and what it says may be some seconds old.
 // No result may be changed.
 type Health interface {

@@ -96,6 +96,7 @@ func (l *Loaded) check() {
 	l.checkEncryption()
 	l.checkIssuers()
 	l.checkSecondFactors()
+	l.checkOutageAddresses()
 	l.checkDirectories()
 	l.ruleModules = l.describeRules()
 }

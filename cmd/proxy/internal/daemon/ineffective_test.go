@@ -64,6 +64,7 @@ func TestOverriddenValuesAreListedUntilTheyAgree(t *testing.T) {
 		{school, "brand", `{"name": "One"}`, `{"name": "Two"}`, "brand"},
 		{school, "may", `{"users": ["lists"]}`, `{"users": ["release"]}`, "may"},
 		{school, "recipients", `"listed"`, `"server"`, "recipients"},
+		{school, "outage_address", `""`, `"it@far.test"`, "outage_address"},
 		{ann, "sensitivity", `"strict"`, `"relaxed"`, "sensitivity"},
 		{ann, "digest", `{"at": ["09:00"]}`, `{"at": []}`, "digest.at"},
 	} {

@@ -159,7 +159,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"flow", flow.open(server, shelving, pod, keeper, phase)}, // it explains failing mail by the problems above
 		{"notices", openNotices(mailer, p.status, pod, keeper, resolver, stores.keys, &p.notices, phase)},
 		{"summaries", openSummaries(mailer, p.status, pod, keeper, phase)},
-		{"feedback", openFeedback(mailer, held, mail, pod, keeper, stores.keys, phase)},
+		{"feedback", openFeedback(mailer, p.status, held, mail, pod, keeper, stores.keys, phase)},
 	}
 	return nil
 }

@@ -106,6 +106,7 @@ domain_settings:
 		{Owner: "tenant:", Kind: backend.ProtectionKind, Value: "shadow outgoing.shadow"},
 		{Owner: "tenant:", Kind: backend.ForwardingKind, Value: "yes"},
 		{Owner: "tenant:school", Kind: backend.LLMKind, Value: "off"},
+		{Owner: "tenant:school", Kind: backend.OutageKind, Value: `"${file:x}"@far.test`},
 		{Owner: "tenant:routed", Kind: settings.Digest, Value: `{"zone":"Asia/Tokyo"}`},
 		{Owner: "tenant:school", Kind: settings.SubjectMark, Value: "${file:" + secret + "}"},
 		{Owner: "tenant:school", Kind: settings.Admin, Name: `"${file:x}"@school.test`, Value: "yes"},

@@ -66,7 +66,8 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.Tenant: (*exporter).addTenant, settings.Domain: (*exporter).addDomain,
 	backend.ProtectionKind: (*exporter).addProtection, backend.ChecklistKind: nil, backend.ForwardingKind: (*exporter).addForwarding,
 	backend.SummaryKind: nil, factor.Setting: (*exporter).addText, factor.Kind: nil, backend.LLMKind: (*exporter).addLLM,
-	settings.Key: (*exporter).addKeys, settings.Spool: (*exporter).addSpool,
+	backend.OutageKind: (*exporter).addText,
+	settings.Key:       (*exporter).addKeys, settings.Spool: (*exporter).addSpool,
 	settings.Token: (*exporter).addSecrets, settings.Client: (*exporter).addSecrets, settings.DKIM: (*exporter).addSecrets,
 }
 

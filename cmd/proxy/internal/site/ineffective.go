@@ -14,6 +14,7 @@ import (
 	"sluice/console"
 	"sluice/internal/problem/ineffective"
 	"sluice/internal/tenant/factor"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/tracking"
@@ -74,7 +75,7 @@ func (s *Site) ListIneffective(owner string, withFile bool) (all []string) {
 	if len(written) > 0 {
 		all = append(all, "In the configuration file, these values are overridden or may not do what was meant: "+strings.Join(written, ", ")+". Status says why.")
 	}
-	return all
+	return append(all, s.warnOfOutageAddress(owner)...)
 }
 
 // savedKeys implements ineffective.Saved.
@@ -122,6 +123,10 @@ var overriders = []struct {
 	}},
 	{"second_factor", func(s savedKeys, owner, tenant string) bool {
 		return !s.conf().RequiresFactor[tenant] && s.hasOther(owner, factor.Setting, "optional")
+	}},
+	{backend.OutageKind, func(s savedKeys, _, tenant string) bool {
+		t := s.tenantIndex().written(tenant)
+		return t != nil && !strings.EqualFold(s.findOutageAddress(tenant), t.OutageAddress)
 	}},
 	{"ldap", func(s savedKeys, _, tenant string) bool {
 		return s.DirectorySource(tenant) != s.conf().Directories.Sources[tenant]

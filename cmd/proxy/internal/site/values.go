@@ -83,6 +83,9 @@ func (s *Site) File(owner string) console.Values {
 		if t := s.tenantIndex().written(name); t != nil {
 			v.Admins, v.Helpdesk = t.Admins, t.Helpdesk
 			maps.Copy(v.Aliases, t.Aliases)
+			if t.OutageAddress != "" {
+				v.OutageAddress = new(t.OutageAddress)
+			}
 		}
 	}
 	return v
