@@ -107,11 +107,18 @@ func TestUsage(t *testing.T) {
 	r := ops.send("GET", "/usage?format=csv", "")
 	rows, err := csv.NewReader(r.Body).ReadAll()
 	if err != nil || len(rows) != 4 || !strings.HasSuffix(r.Header().Get("Content-Disposition"), `-incomplete.csv"`) ||
-		strings.Join(rows[1], " ") != first.Month+" '=gone true 0 0 0 0 0 0 1 0 0 0 true true" {
+		strings.Join(rows[1], " ") != first.Month+" '=gone true 0 0 0 0 0 0 1 0 0 0 true true 0" {
 		t.Errorf("%v %q %v", err, rows, r.Header())
 	}
 	if file := text(w.as("user", "it@school.test").get("/usage?format=csv")); strings.Count(file, "\n") != 2 || !strings.Contains(file, ",school,") {
 		t.Errorf("an admin's file: %s", file)
+	}
+	ops.want(200, `POST /mailboxes/tenant:school {"add": ["tom@school.test", {"address": "ann@school.test", "addresses": ["lee@school.test"]}]}`)
+	if u := answerOf[overview.UsagePage](t, ops, "/usage?tenant=school"); u.Tenants[0].Mailboxes != 2 {
+		t.Errorf("%+v", u.Tenants)
+	}
+	if file := text(ops.get("/usage?tenant=school&format=csv")); !strings.Contains(file, ",incomplete,mailboxes\r\n") || !strings.HasSuffix(file, ",2\r\n") {
+		t.Errorf("with mailboxes: %q", file)
 	}
 }
 

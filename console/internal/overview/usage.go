@@ -42,6 +42,7 @@ type tenantUsage struct {
 	Deleted bool   `json:"deleted"` // it is not configured any more
 	Domains int    `json:"domains"` // that it has now
 	counts
+	Mailboxes int `json:"mailboxes"` // that its list has now
 }
 
 func (c *Pages) showUsage(q *web.Call) (any, error) {
@@ -88,12 +89,12 @@ func (c *Pages) readUsage(q *web.Call, s subject, begin time.Time, from string, 
 			break
 		}
 		t, known := c.setup.Resolver.Tenant(name)
-		page.Tenants = append(page.Tenants, tenantUsage{name, !known, len(t.Domains), CountsOf(table[name])})
+		page.Tenants = append(page.Tenants, tenantUsage{name, !known, len(t.Domains), CountsOf(table[name]), c.setup.CountMailboxes(name)})
 	}
 	return page, nil
 }
 
-// usageColumns are those of the file, after month and tenant and before running and incomplete.
+// usageColumns are those of the file, after month and tenant and before running, incomplete and mailboxes.
 var usageColumns = []struct {
 	name  string
 	value func(*tenantUsage) int64
@@ -133,7 +134,7 @@ func (c *Pages) exportUsage(q *web.Call, s subject, begin time.Time) (any, error
 	for _, column := range usageColumns {
 		line = append(line, column.name)
 	}
-	_ = w.Write(append(line, "running", "incomplete")) // a bytes.Buffer does not fail
+	_ = w.Write(append(line, "running", "incomplete", "mailboxes")) // a bytes.Buffer does not fail
 	for _, page := range pages {
 		for i := range page.Tenants {
 			u := &page.Tenants[i]
@@ -141,7 +142,7 @@ func (c *Pages) exportUsage(q *web.Call, s subject, begin time.Time) (any, error
 			for _, column := range usageColumns {
 				line = append(line, strconv.FormatInt(column.value(u), 10))
 			}
-			_ = w.Write(append(line, strconv.FormatBool(page.Running), strconv.FormatBool(incomplete)))
+			_ = w.Write(append(line, strconv.FormatBool(page.Running), strconv.FormatBool(incomplete), strconv.Itoa(u.Mailboxes)))
 		}
 	}
 	w.Flush()

@@ -32,7 +32,7 @@ var weights = map[string]func(c *Pages, name string, counts *recentCounts) float
 	"domains": func(c *Pages, name string, _ *recentCounts) float64 {
 		return float64(len(c.setup.Tenant(name).Domains))
 	},
-	"mailboxes": func(c *Pages, name string, _ *recentCounts) float64 { return float64(c.countMailboxes(name)) },
+	"mailboxes": func(c *Pages, name string, _ *recentCounts) float64 { return float64(c.setup.CountMailboxes(name)) },
 	"mail": func(_ *Pages, name string, counts *recentCounts) float64 {
 		all, _ := counts.of(name)
 		return float64(all)

@@ -129,19 +129,12 @@ func (c *Pages) findTenants(query listQuery) *TenantList {
 
 func (c *Pages) describe(t web.Tenant, counts *recentCounts) tableRow {
 	row := tableRow{
-		tenantRow: c.rowOf(t), Mailboxes: c.countMailboxes(t.Name), Waiting: c.site.CountWaiting(t.Name), MX: c.stateOfMX(t.Domains),
+		tenantRow: c.rowOf(t), Mailboxes: c.setup.CountMailboxes(t.Name), Waiting: c.site.CountWaiting(t.Name), MX: c.stateOfMX(t.Domains),
 		Problems: append([]problem.Problem{}, c.site.ProblemsOf(t.Name)...), LastHour: c.site.LastHour().Tenants[t.Name],
 	}
 	row.Mail, row.Stopped = counts.of(t.Name)
 	row.Server = serverStates[rankServer(row.Problems)]
 	return row
-}
-
-func (c *Pages) countMailboxes(tenant string) int {
-	if c.setup.MailboxIndex() == nil {
-		return 0
-	}
-	return c.setup.MailboxesOf(tenant).Count()
 }
 
 func (c *Pages) stateOfMX(domains []string) mxwatch.State {

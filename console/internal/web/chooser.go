@@ -129,6 +129,14 @@ func (c *Rights) listNearTenants(p *Person, scope string) []Tenant {
 	return all
 }
 
+// CountMailboxes returns the number of mailboxes in a tenant's list, without their further addresses.
+func (c *Setup) CountMailboxes(tenant string) int {
+	if c.MailboxIndex() == nil {
+		return 0
+	}
+	return c.MailboxesOf(tenant).Count()
+}
+
 // MailboxesOf returns a tenant's list of mailboxes.
 func (c *Setup) MailboxesOf(tenant string) mailboxes.List {
 	owns := func(domain string) bool { name, ok := c.conf.Site.TenantOf(domain); return ok && name == tenant }
