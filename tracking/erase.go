@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,6 +30,14 @@ type eraseQuestion struct {
 	changed atomic.Bool // for the caller: a pod or a store has had something to erase
 }
 
+// findRequired returns the flags that an answer must have, or its pod has not erased all.
+func (q *eraseQuestion) findRequired() byte {
+	if slices.ContainsFunc(q.Addresses, func(owner string) bool { return strings.HasPrefix(owner, tenantOwner) }) {
+		return eraseFindings | eraseTenants
+	}
+	return eraseFindings
+}
+
 // The answer is one octet with these flags. Version 0.4.0 has only the first.
 const (
 	eraseDone     = 1 << iota // in memory
@@ -36,6 +45,7 @@ const (
 	eraseBusy                 // a write that began before is still under way
 	eraseFindings             // file names and details are erased too, which versions before 0.9.0 keep
 	eraseChanged              // the pod has had something to erase
+	eraseTenants              // whole tenants are erased, which versions before 0.10.0 pass over
 )
 
 const (
@@ -72,7 +82,8 @@ func (l *Log) Retention() (keep time.Duration, hashed bool) {
 	return l.ring.config.Keep, l.ring.config.Hashed
 }
 
-// Erase is EraseTenures, and also reports whether it has erased anything.
+// Erase is EraseTenures, and also reports whether it has erased anything. In place of an address,
+// "tenant:NAME" stands for all mail of a tenant.
 func (l *Log) Erase(ctx context.Context, tenures map[string]*Tenure, outside bool) (changed bool, silent []string) {
 	q := &eraseQuestion{Version: 1, Addresses: slices.Sorted(maps.Keys(tenures)), Tenures: maps.Clone(tenures), Former: outside, ID: rand.Text(), Findings: true}
 	for address, present := range l.findTenures(q.Addresses...) {
@@ -107,7 +118,7 @@ func (l *Log) tellErasure(ctx context.Context, q *eraseQuestion) (silent, late [
 			if len(answer) > 0 {
 				flags = answer[0]
 			}
-			if flags&eraseFindings == 0 || flags&eraseBusy != 0 {
+			if required := q.findRequired(); flags&required != required || flags&eraseBusy != 0 {
 				silent, busy = append(silent, name), busy || flags&eraseBusy != 0
 			}
 			if flags&eraseNews != 0 {
@@ -171,7 +182,7 @@ func (l *Log) answerErase(ctx context.Context, body []byte) []byte {
 		l.archive.held.dropAll()
 	}
 	if q.Findings {
-		answer[0] |= eraseFindings
+		answer[0] |= q.findRequired()
 	}
 	if isNew && q.ID != "" {
 		answer[0] |= eraseNews

@@ -197,3 +197,22 @@ func TestErasureNamesPodsThatKeepFileNames(t *testing.T) {
 		t.Errorf("silent: %q", silent)
 	}
 }
+
+func TestEraseATenant(t *testing.T) {
+	logs, nodes := pods(atNoon(), "new", "old")
+	nodes[1].Handle(eraseCall, func(context.Context, []byte) []byte { return []byte{eraseDone | eraseFindings} })
+	shared, other := withSubject(2, "shared", "bea@school.test", "dr@clinic.test"), withSubject(3, "other", "dr@clinic.test")
+	shared.To[0].Tenant, shared.Tenant, other.Tenant = "school", "clinic", "clinic"
+	for _, o := range []*Outcome{withSubject(1, "own", "ann@school.test"), shared, other} {
+		logs[0].ring.Add(o)
+	}
+	changed, silent := logs[0].Erase(t.Context(), map[string]*Tenure{"tenant:school": nil}, false)
+	if !changed || !slices.Equal(silent, []string{"old"}) {
+		t.Errorf("changed: %t, silent: %q", changed, silent)
+	}
+	for owner, want := range map[string]string{"tenant:school": "|", "dr@clinic.test": "shared|other"} {
+		if got := strings.Join(subjectsIn(t, NewLog(logs[0].ring, nil, nil), Query{Owners: []string{owner}}), "|"); got != want {
+			t.Errorf("%s: %q, want %q", owner, got, want)
+		}
+	}
+}

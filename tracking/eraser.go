@@ -38,6 +38,9 @@ func (l *Log) newEraser(q *eraseQuestion) *eraser {
 
 // isHers reports whether an address in an outcome is to be erased.
 func (e *eraser) isHers(o *Outcome, address, tenant string) bool {
+	if e.present.hasTenant(tenant, o.Time.UnixMilli()) {
+		return !e.former
+	}
 	return e.hasOwner(address, tenant, o.Time) && e.present.hasOwner(address, tenant, o.Time) != e.former
 }
 

@@ -1,13 +1,10 @@
 package main
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
-
-	"github.com/mattn/go-isatty"
 
 	"sluice/cmd/proxy/internal/copies"
 	"sluice/cmd/proxy/internal/junk"
@@ -79,13 +76,5 @@ func (c *dovecotJunkCommand) confirm(a *app, question string) error {
 	if c.Yes {
 		return nil
 	}
-	if in, isFile := a.stdin.(*os.File); !isFile || !isatty.IsTerminal(in.Fd()) {
-		return errors.New("nothing was moved, as there is no terminal to ask at. To move them, add --yes")
-	}
-	fmt.Fprintf(a.stderr, "%s [y/N] ", question)
-	answer, _ := bufio.NewReader(a.stdin).ReadString('\n') // the end of input means no
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
-		return errors.New("nothing was moved")
-	}
-	return nil
+	return a.confirm(question, "move", "moved")
 }

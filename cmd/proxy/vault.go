@@ -14,12 +14,9 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/mail/mailaddr"
-	"sluice/internal/parse/textfile"
 	"sluice/internal/store/storemark"
-	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
-	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/store"
 )
@@ -30,9 +27,9 @@ type vaultCommands struct {
 	Care   vaultCareCommand   `cmd:"" help:"Bring the stores up to date with each other, and remove what has expired."`
 	Delete vaultDeleteCommand `cmd:"" help:"Delete one mailbox's copy of a delivered or sent message, for good."`
 	Drop   vaultDropCommand   `cmd:"" help:"Delete a message that is damaged in all stores, or whose key is lost."`
-	Erase  vaultEraseCommand  `cmd:"" help:"Delete all quarantined mail and all copies of a mailbox, for good."`
+	Erase  vaultEraseCommand  `cmd:"" help:"Delete all quarantined mail and all copies of a mailbox or a tenant, for good."`
 	Pass   vaultPassCommand   `cmd:"" help:"Give the stored mail of somebody who has left, or whose domain has moved, to another mailbox."`
-	Export vaultExportCommand `cmd:"" help:"Print the stored copies of a mailbox's mail as an mbox. This needs no running process."`
+	Export vaultExportCommand `cmd:"" help:"Print the stored copies of a mailbox or a tenant as an mbox. This needs no running process."`
 }
 
 // upkeepWait is how long care and erasing may take: 6 hours, as long as the console allows them.
@@ -100,23 +97,18 @@ func (c *vaultDropCommand) Run(a *app) error {
 	return a.print("Dropped. Neither its sender nor its recipient is told.\n")
 }
 
-// personFlags name somebody whose stored mail is meant.
-type personFlags struct {
-	Address string `arg:"" help:"The mailbox."`
-	Holder  string `help:"Whose mail is meant if several people have had the address: present or former. The value former includes people of other tenants." enum:",present,former" default:"" placeholder:"WHO"`
-}
-
-func (f *personFlags) values() url.Values {
-	if f.Holder == "" {
+func holderValues(holder string) url.Values {
+	if holder == "" {
 		return nil
 	}
-	return url.Values{"holder": {f.Holder}}
+	return url.Values{"holder": {holder}}
 }
 
 type vaultPassCommand struct {
-	personFlags
-	To   string `required:"" help:"The mailbox that gets the mail." placeholder:"ADDRESS"`
-	JSON bool   `help:"Print JSON."`
+	Address string `arg:"" help:"The mailbox."`
+	Holder  string `help:"Whose mail is meant if several people have had the address: present or former. The value former includes people of other tenants." enum:",present,former" default:"" placeholder:"WHO"`
+	To      string `required:"" help:"The mailbox that gets the mail." placeholder:"ADDRESS"`
+	JSON    bool   `help:"Print JSON."`
 	adminFlags
 }
 
@@ -126,7 +118,7 @@ func (c *vaultPassCommand) Run(a *app) error {
 	}
 	c.wait = upkeepWait
 	var r vaultaccess.Passed
-	text, err := c.api(a, http.MethodPost, "/vault/"+url.PathEscape(c.Address)+"/pass", c.values(), map[string]string{"to": c.To}, &r)
+	text, err := c.api(a, http.MethodPost, "/vault/"+url.PathEscape(c.Address)+"/pass", holderValues(c.Holder), map[string]string{"to": c.To}, &r)
 	if err != nil {
 		return err
 	}
@@ -137,21 +129,37 @@ func (c *vaultPassCommand) Run(a *app) error {
 }
 
 type vaultEraseCommand struct {
-	personFlags
-	JSON bool `help:"Print JSON."`
+	Address string  `arg:"" optional:"" help:"The mailbox."`
+	Tenant  *string `help:"Erase a whole tenant instead, also a deleted one. The command says what it will remove, and asks." placeholder:"NAME"`
+	Holder  string  `help:"Whose mail is meant if several have had the address or the tenant's name: present or former. For an address, former includes people of other tenants. For a tenant, it is the one before the present one." enum:",present,former" default:"" placeholder:"WHO"`
+	Yes     bool    `help:"Do not ask. Without a terminal, no tenant is erased unless this is given."`
+	JSON    bool    `help:"Print JSON."`
 	adminFlags
 }
 
+func (c *vaultEraseCommand) Validate() error {
+	switch {
+	case (c.Address == "") == (c.Tenant == nil):
+		return errors.New("name either the address of a mailbox, or a tenant with --tenant")
+	case c.Tenant != nil && strings.TrimSpace(*c.Tenant) == "":
+		return errors.New("--tenant: the name is empty")
+	}
+	return nil
+}
+
 func (c *vaultEraseCommand) Run(a *app) error {
+	c.wait = upkeepWait
+	if c.Tenant != nil {
+		return c.eraseTenant(a)
+	}
 	if _, err := parseVaultAddress(c.Address); err != nil {
 		return err
 	}
-	c.wait = upkeepWait
 	var r struct {
 		vault.Erased
 		Removed, Remains string
 	}
-	text, err := c.api(a, http.MethodDelete, "/vault/"+url.PathEscape(c.Address), c.values(), nil, &r)
+	text, err := c.api(a, http.MethodDelete, "/vault/"+url.PathEscape(c.Address), holderValues(c.Holder), nil, &r)
 	if err != nil {
 		return err
 	}
@@ -162,103 +170,40 @@ func (c *vaultEraseCommand) Run(a *app) error {
 	return a.print(text + "\n")
 }
 
+func (c *vaultEraseCommand) eraseTenant(a *app) error {
+	path := "/vault/tenants/" + url.PathEscape(*c.Tenant)
+	var r struct {
+		Plan, Removed, Remains string
+		Silent                 []string
+	}
+	if _, err := c.api(a, http.MethodGet, path, holderValues(c.Holder), nil, &r); err != nil {
+		return err
+	}
+	fmt.Fprintln(a.stderr, r.Plan)
+	if !c.Yes {
+		if err := a.confirm("Erase all this?", "erase", "erased"); err != nil {
+			return err
+		}
+	}
+	text, err := c.api(a, http.MethodDelete, path, holderValues(c.Holder), nil, &r)
+	if err != nil {
+		return fmt.Errorf("%w\nif the erasure was cut off, run the command again to finish it", err)
+	}
+	if !c.JSON {
+		text = r.Removed + "\n" + r.Remains
+	}
+	if err := a.print(text + "\n"); err != nil || len(r.Silent) == 0 {
+		return err
+	}
+	return errors.New("the erasure is not complete; run the command again later")
+}
+
 func parseVaultAddress(address string) (policy.Mailbox, error) {
 	m, err := policy.ParseMailbox(mailaddr.Lower(address))
 	if err != nil || m.Local == "" || m.Domain == "" {
 		return m, fmt.Errorf("%q is not the address of a mailbox", address)
 	}
 	return m, nil
-}
-
-type vaultExportCommand struct {
-	Config string   `required:"" help:"Configuration file with the stores and vault.key; - is standard input. Default: /etc/sluice/sluice.yaml." placeholder:"FILE"`
-	Rcpt   []string `required:"" help:"The mailbox. Repeat it for addresses that the file does not have as its aliases." placeholder:"ADDRESS" sep:"none"`
-	Key    string   `help:"File with the secret key for copies under seal_to." placeholder:"FILE"`
-	Shelf  string   `help:"What to export: copy (copies of delivered mail), held (quarantined mail) or waiting (the spool)." enum:"copy,held,waiting" default:"copy"`
-	Tenant *string  `help:"Export the mail of everybody who has had the address in this tenant. Without this flag, only the mail of the person who has the address now is exported." placeholder:"NAME"`
-	configFlags
-}
-
-func (c *vaultExportCommand) Run(a *app) error {
-	conf, err := load(c.source(a, c.Config))
-	if err != nil {
-		return err
-	}
-	tenant, addresses, err := c.findMailbox(conf.Policy)
-	if err != nil {
-		return err
-	}
-	v, stores, err := c.openVault(conf)
-	if err != nil {
-		return err
-	}
-	done, cancel := context.WithCancel(a.ctx)
-	cancel() // an export writes nothing that is worth waiting for
-	defer v.Close(done)
-
-	q := vault.Query{Shelf: vault.Shelf(c.Shelf), Scope: vault.OfMailbox(tenant, addresses...)}
-	if c.Tenant == nil {
-		c.narrow(a, conf, v, stores, &q)
-	}
-	n, err := v.Export(a.ctx, a.stdout, q)
-	fmt.Fprintln(a.stderr, "Messages exported:", n)
-	switch {
-	case errors.Is(err, vault.ErrOtherKey):
-		return fmt.Errorf("%w\nname the file with the secret key for seal_to with --key", err)
-	case err == nil && n == 0:
-		fmt.Fprintf(a.stderr, "The tenant was %q. Mail is only found under the tenant that had it (--tenant), and with the key in vault.key that sealed it.\n", tenant)
-	}
-	return err
-}
-
-// findMailbox returns where the mail of the recipients may be filed. An address may have been a mailbox of its own
-// before it became an alias.
-func (c *vaultExportCommand) findMailbox(p *policy.Snapshot) (tenant string, addresses []string, err error) {
-	for i, address := range c.Rcpt {
-		m, err := parseVaultAddress(address)
-		if err != nil {
-			return "", nil, fmt.Errorf("--rcpt: %w", err)
-		}
-		person := p.Person(m)
-		if i == 0 {
-			tenant = p.TenantOf(person.Domain)
-		}
-		mailbox := string(person.AppendAddress(nil))
-		addresses = append(addresses, mailbox, string(m.AppendAddress(nil)))
-		for _, alias := range p.AliasesThrough(person) {
-			if string(p.Person(alias).AppendAddress(nil)) == mailbox {
-				addresses = append(addresses, string(alias.AppendAddress(nil)))
-			}
-		}
-	}
-	if c.Tenant != nil {
-		tenant = *c.Tenant
-	}
-	return tenant, addresses, nil
-}
-
-func (c *vaultExportCommand) openVault(conf *assemble.Loaded) (*vault.Vault, []store.Store, error) {
-	if !conf.HasVault() {
-		return nil, nil, errors.New("this configuration has no vault.key")
-	}
-	settings := conf.VaultSettings()
-	if c.Key != "" {
-		text, err := textfile.ReadKey(c.Key)
-		if err == nil {
-			err = vault.CheckKey(string(text))
-		}
-		if err != nil {
-			return nil, nil, fmt.Errorf("--key: %w", err)
-		}
-		settings.OwnerKeys = []string{string(text)}
-	}
-	clock := storemark.NewClock(nil)
-	stores, _, err := openStores(conf, clock)
-	if err != nil {
-		return nil, nil, err
-	}
-	v, err := vault.New(vault.Options{Stores: store.NewSet(stores...), Settings: settings, Now: clock.Earliest})
-	return v, stores, err
 }
 
 // openStores opens the stores for a command, which reads their marks and writes none.
@@ -272,37 +217,6 @@ func openStores(conf *assemble.Loaded, clock *storemark.Clock) (stores []store.S
 		stores = append(stores, marks.Add(s, s))
 	}
 	return stores, marks, nil
-}
-
-// narrow limits an export to the mail of those who have the addresses now, under all names that their tenant has had.
-// If the stores do not say who that is, the file alone decides.
-func (c *vaultExportCommand) narrow(a *app, conf *assemble.Loaded, v *vault.Vault, stores []store.Store, q *vault.Query) {
-	r, err := site.Rehearse(a.ctx, conf, stores)
-	if err != nil {
-		fmt.Fprintf(a.stderr, "All mail under these addresses is exported, whoever had them: %v.\n", err)
-		return
-	}
-	_, addresses, _ := c.findMailbox(conf.Policy) // it has worked before
-	asked := map[string]bool{}
-	var tenants []string
-	for _, address := range c.Rcpt {
-		asked[mailaddr.Fold(address)], asked[vaultmail.Names{Policy: conf.Policy}.Mailbox(address)] = true, true
-	}
-	for address := range asked {
-		tenants = append(tenants, r.Names.TenureOf(address).Names...)
-	}
-	for old := range tenure.ListGivenUp(r.Names, addresses) {
-		addresses = append(addresses, old)
-	}
-	q.Scope, q.Skip = vault.OfMailboxes(tenants, addresses), func(e vault.Entry) bool {
-		e, err := v.Load(a.ctx, e)
-		if err != nil {
-			return false // the export counts it
-		}
-		mailbox, standing := tenure.Place(r.Names, e.Card.Mailbox, e.Card.Filing())
-		_, ours := r.Names.TenantOf(policy.DomainOf(e.Card.Mailbox)) // the file may be just enough for an export
-		return ours && standing > tenure.Lent || !asked[mailbox] && !asked[tenure.FindRecipient(r.Names, e.Card.Mailbox, e.Card.Filing())]
-	}
 }
 
 // rehearse returns what a file would do to those who have names and mail in its stores.

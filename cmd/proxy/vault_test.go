@@ -60,6 +60,14 @@ tenants: [{name: clinic, domains: [y.test], seal_to: [`+owner.Recipient().String
 	wantCommand(t, export+"ann@y.test --tenant former", exitDone, "copy of former", "exported: 1")
 	wantCommand(t, export+"bea@y.test --rcpt ann@y.test --shelf held", exitDone, "held of clinic", "exported: 1")
 	wantCommand(t, export+"bea@y.test", exitDone, "", `The tenant was "clinic"`)
+	wantCommand(t, export+"ann@y.test --unopened", exitDone, "vault/1/copy/", "exported: 1\nLeft out: 1 in the quarantine, which --shelf held exports.")
+	wantCommand(t, export+"ann@y.test --unopened --key "+ownerFile, exitUsage, "", "takes neither --key")
+	whole := "vault export --config " + source.File
+	wantCommand(t, whole+" --tenant clinic --key "+ownerFile, exitDone, "copy of clinic", "exported: 1\n")
+	wantCommand(t, whole+" --tenant former", exitDone, "copy of former", "exported: 1\n")
+	wantCommand(t, whole+" --tenant clinik", exitFailed, "", `no tenant has had the name "clinik"`)
+	wantCommand(t, whole+" --tenant=", exitFailed, "", "name is empty")
+	wantCommand(t, whole, exitUsage, "", "name a mailbox with --rcpt")
 	wantCommand(t, export+"y.test", exitFailed, "", "not the address of a mailbox")
 	wantCommand(t, export+"ann@y.test --key "+source.File, exitFailed, "", "--key: this is not a secret key")
 	wantCommand(t, "vault export --rcpt ann@y.test --config "+goodConfig(t, "").File, exitFailed, "", "no vault.key")
@@ -67,6 +75,42 @@ tenants: [{name: clinic, domains: [y.test], seal_to: [`+owner.Recipient().String
 		t.Fatal(err)
 	}
 	wantCommand(t, export+"ann@y.test", exitFailed, "", "store disk: the folder does not exist")
+}
+
+// The console's changes reach an export through the store alone.
+func TestExportHasTheAddressesOfTheList(t *testing.T) {
+	_, key, _ := command(t, "", "vault", "key")
+	keyFile := filepath.Join(t.TempDir(), "key")
+	writeFile(t, keyFile, key)
+	source := goodConfig(t, storeSecret+`stores: [{name: disk, url: "file://`+t.TempDir()+`"}]
+vault: {key: "${file:`+keyFile+`}"}
+tenants: [{name: clinic, domains: [y.test]}]
+`)
+	h := startHost(t, source)
+	v, _, err := new(vaultExportCommand).openVault(mustLoad(t, source))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.Close(t.Context())
+	for _, address := range []string{"ann@y.test", "lee@y.test", "left@y.test"} {
+		w := v.Begin(vault.Copy)
+		io.WriteString(w, "Subject: for "+address+"\r\n\r\n")
+		if _, err := w.Commit(t.Context(), vault.Card{Tenant: "clinic", Mailbox: address}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	change := func(method, path, body string) {
+		if _, err := (adminFlags{Admin: h.admin}).ask(&app{ctx: t.Context()}, method, consoleAPI+path, nil, strings.NewReader(body)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	change("POST", "/mailboxes/tenant:clinic", `{"add": [{"address": "ann@y.test", "addresses": ["lee@y.test"]}]}`)
+	change("PATCH", "/settings/tenant:clinic", `{"aliases": {"left@y.test": "ann@y.test"}}`)
+
+	export := "vault export --config " + source.File + " --rcpt "
+	wantCommand(t, export+"ann@y.test", exitDone, "for lee@y.test", "exported: 2\n")
+	wantCommand(t, export+"ann@y.test --tenant clinic", exitDone, "for ann@y.test", "exported: 1\nLeft out: 1 under another address")
+	wantCommand(t, export+"left@y.test", exitDone, "for left@y.test", "to which left@y.test leads now.\nMessages exported: 1\n")
 }
 
 func TestVaultCareAndEraseCommands(t *testing.T) {
@@ -105,6 +149,33 @@ func TestVaultCareAndEraseCommands(t *testing.T) {
 	wantCommand(t, "vault pass ann@y.test --holder former --to bea@y.test"+admin, exitDone, "Quarantined messages: 1. Copies: 2. Waiting: 3.", "")
 	wantCommand(t, "vault delete copy_1 --rcpt ann@y.test"+admin, exitDone, "Deleted.", "")
 	wantCommand(t, "vault erase care"+admin, exitFailed, "", "not the address of a mailbox")
+}
+
+func TestEraseCommandAsksForATenant(t *testing.T) {
+	erasures := make(chan string, 9)
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+consoleAPI+"/vault/tenants/{name}", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{"plan": "Copies: 2."}`) })
+	mux.HandleFunc("DELETE "+consoleAPI+"/vault/tenants/{name}", func(w http.ResponseWriter, r *http.Request) {
+		erasures <- r.PathValue("name")
+		if r.FormValue("holder") == "former" {
+			io.WriteString(w, `{"removed": "Erased.", "silent": ["pod-2"]}`)
+		} else {
+			io.WriteString(w, `{"removed": "Erased."}`)
+		}
+	})
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	erase := "vault erase --admin " + server.Listener.Addr().String()
+
+	wantCommand(t, erase+" --tenant shop", exitFailed, "", "Copies: 2.\nsluice: nothing was erased, as there is no terminal")
+	wantCommand(t, erase+" --tenant= --yes", exitUsage, "", "the name is empty")
+	wantCommand(t, erase+" --tenant shop ann@y.test --yes", exitUsage, "", "either the address")
+	wantCommand(t, erase+" --yes", exitUsage, "", "either the address")
+	if len(erasures) > 0 {
+		t.Errorf("%s was erased", <-erasures)
+	}
+	wantCommand(t, erase+" --tenant shop --yes", exitDone, "Erased.", "Copies: 2.")
+	wantCommand(t, erase+" --tenant shop --yes --holder former", exitFailed, "Erased.", "not complete")
 }
 
 func TestSignOutCommandPrintsTheWarning(t *testing.T) {

@@ -20,7 +20,7 @@
 //	schedule.go  when care runs, and on which pod
 //	status.go    what operators see
 //	orphans.go   waiting mail in the stores of a vault that is turned off
-//	export.go    entries as an mbox
+//	export.go    entries as an mbox; unopened.go writes them as they are stored
 //
 // It knows nothing of SMTP sessions, policy or rights. docs/dev/vault-objects.md describes the format.
 package vault

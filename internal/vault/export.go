@@ -8,41 +8,45 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
 )
 
-// Export writes the entries that Walk yields as an mbox (RFC 4155) with the quoting of mboxrd, and returns their
-// number. Entries that do not open are left out, and the error at the end counts them by reason.
-func (v *Vault) Export(ctx context.Context, to io.Writer, q Query) (messages int, err error) {
+// Export writes entries as an mbox (RFC 4155) with the quoting of mboxrd, and returns their number. Entries that do
+// not open are left out, and the error at the end counts them by reason.
+func (v *Vault) Export(ctx context.Context, to io.Writer, entries iter.Seq2[Entry, error]) (int, error) {
 	out := bufio.NewWriterSize(to, 64<<10)
-	reasons := []error{ErrOtherKey, ErrKeyMissing, ErrDamaged}
-	skipped := make([]int, len(reasons))
-walk:
-	for e, err := range v.Walk(ctx, q) {
-		var m *message
-		if err == nil {
-			m, err = v.openVerified(ctx, e)
-		}
-		for i, reason := range reasons {
-			if errors.Is(err, reason) {
-				skipped[i]++
-				continue walk
-			}
-		}
-		if errors.Is(err, ErrNone) { // removed since the list
-			continue
-		}
-		if err == nil {
-			err = writeMbox(out, &m.sealed.record.Card, m)
-		}
+	messages, err := exportEach(entries, func(e Entry) error {
+		m, err := v.openVerified(ctx, e)
 		if err != nil {
-			return messages, cmp.Or(err, out.Flush())
+			return err
 		}
-		messages++
+		return writeMbox(out, &m.sealed.record.Card, m)
+	})
+	return messages, errors.Join(err, out.Flush())
+}
+
+// exportEach writes each entry, and counts. It goes on after an error that concerns only one.
+func exportEach(entries iter.Seq2[Entry, error], write func(Entry) error) (messages int, _ error) {
+	reasons := []error{ErrOtherKey, ErrNotSealed, ErrKeyMissing, ErrDamaged}
+	skipped := make([]int, len(reasons))
+	for e, err := range entries {
+		if err == nil {
+			err = write(e)
+		}
+		switch i := slices.IndexFunc(reasons, func(reason error) bool { return errors.Is(err, reason) }); {
+		case err == nil:
+			messages++
+		case i >= 0:
+			skipped[i]++
+		case !errors.Is(err, ErrNone): // else it was removed since the list
+			return messages, err
+		}
 	}
-	errs := []error{out.Flush()}
+	var errs []error
 	for i, n := range skipped {
 		if n > 0 {
 			errs = append(errs, fmt.Errorf("%d left out: %w", n, reasons[i]))

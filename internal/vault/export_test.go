@@ -1,10 +1,16 @@
 package vault
 
 import (
+	"archive/tar"
+	"bytes"
+	"io"
 	"strings"
 	"testing"
 
+	"filippo.io/age"
+
 	"sluice/internal/testkit/storetest"
+	"sluice/store"
 )
 
 func TestExport(t *testing.T) {
@@ -29,14 +35,39 @@ func TestExport(t *testing.T) {
 			want += strings.Replace(separator, "info@partner.test", shown, 1) + "x\n\n"
 		}
 		var mbox strings.Builder
-		n, err := w.Export(w.ctx, &mbox, Query{Shelf: Copy, Scope: anns})
+		n, err := w.Export(w.ctx, &mbox, w.Walk(w.ctx, Query{Shelf: Copy, Scope: anns}))
 		w.wantError(err, ErrDamaged)
 		w.want("messages", n, 6)
 		w.want("mbox", strings.ReplaceAll(mbox.String(), long, "…"), strings.ReplaceAll(want, long, "…"))
 
 		w.a.Set(storetest.Down)
 		w.b.Set(storetest.Down)
-		_, err = w.Export(w.ctx, &mbox, Query{Shelf: Copy, Scope: anns})
+		_, err = w.Export(w.ctx, &mbox, w.Walk(w.ctx, Query{Shelf: Copy, Scope: anns}))
 		w.wantError(err, ErrTooFew)
 	})
+}
+
+func TestExportUnopened(t *testing.T) {
+	w, owner, large := newWorld(t), must(age.GenerateX25519Identity()), noise(2*pieceSize+5)
+	w.put(Copy, ann, "before")
+	w.wantError(w.Reload(Settings{Keys: []string{w.key}, SealTo: map[string][]string{"school": {owner.Recipient().String()}}}), nil)
+	e := w.putContent(Copy, large, cardFor(ann, "sealed"), cardFor(bob, "his"))[0]
+	w.a.Set(storetest.Down)
+	var archive bytes.Buffer
+	n, err := w.ExportUnopened(w.ctx, &archive, w.Walk(w.ctx, Query{Shelf: Copy, Scope: OfTenants("school")}))
+	w.want("export", []any{n, err}, []any{1, "1 left out: " + ErrNotSealed.Error()})
+
+	// The owner has nothing but the archive and his key.
+	theirs, objects := storetest.NewFaulty("theirs"), 0
+	for in := tar.NewReader(&archive); ; objects++ {
+		h, err := in.Next()
+		if err == io.EOF {
+			break
+		}
+		w.wantError(theirs.Put(w.ctx, h.Name, must(io.ReadAll(in))), nil)
+	}
+	w.want("objects", objects, 3)
+	v := must(New(Options{Stores: store.NewSet(theirs), Settings: Settings{Keys: []string{must(NewKey())}, OwnerKeys: []string{owner.String()}}}))
+	defer v.Close(w.ctx)
+	w.want("opened", bytes.Equal(must(io.ReadAll(must(v.Open(w.ctx, Entry{ID: e.ID})))), large), true)
 }

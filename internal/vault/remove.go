@@ -53,7 +53,7 @@ func (v *Vault) AllowExpiry(ctx context.Context, e Entry) error {
 	return err
 }
 
-// Erase removes all entries for some addresses, also those that have expired and that care has not removed yet.
+// Erase removes all entries for some addresses or tenants, also those that have expired and that care has not removed yet.
 // While mail waits for them it returns ErrMailWaits. After another error it can be called again.
 func (v *Vault) Erase(ctx context.Context, s Scope) (Erased, error) {
 	return v.EraseSome(ctx, s, func(context.Context, Entry) (bool, error) { return true, nil })
@@ -61,8 +61,8 @@ func (v *Vault) Erase(ctx context.Context, s Scope) (Erased, error) {
 
 // EraseSome is Erase for the entries that wants selects. It gets them without their cards.
 func (v *Vault) EraseSome(ctx context.Context, s Scope, wants func(context.Context, Entry) (bool, error)) (Erased, error) {
-	if s.anyAddress {
-		return Erased{}, errors.New("only the mail of single addresses can be erased")
+	if s.anyAddress && s.anyTenant {
+		return Erased{}, errors.New("only the mail of single addresses or tenants can be erased")
 	}
 	ring, now := v.ring.Load(), v.now()
 	sel := ring.hashScope(s)

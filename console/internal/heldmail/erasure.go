@@ -59,12 +59,17 @@ func (e *Erasure) describeRemoved() string {
 	return "Nothing was found to erase."
 }
 
+const (
+	remainsWithoutKey = "A key is missing from vault.key, and mail that it has sealed is not erased. If the operator adds it again, erase once more."
+	remainsOutside    = "The log, backups and a bucket with versioning keep their data for as long as their own rules say."
+)
+
 // describeRemains returns what erasing does not reach, and until when. It follows from the configuration alone, and so
 // tells nothing about anybody's mail.
 func (c *Pages) describeRemains(who *web.Person) string {
 	var lines []string
 	if c.setup.HasVault() && c.MailFor(who).lacksKey() { // entries are filed under hashes of their key
-		lines = append(lines, "A key is missing from vault.key, and mail that it has sealed is not erased. If the operator adds it again, erase once more.")
+		lines = append(lines, remainsWithoutKey)
 	}
 	lines = append(lines, c.describeExpiry(who)...)
 	if _, hashed := c.history.Retention(); hashed {
@@ -74,7 +79,7 @@ func (c *Pages) describeRemains(who *web.Person) string {
 		"Mail that was stored while the domain belonged to another tenant stays until it expires, unless an operator erases it as the former holder’s.",
 		"What this person has reported or reviewed as a member of staff expires by "+c.formatEnd(who, reported.Life)+". Reports lets you undo it.",
 		"The mailbox’s lists and settings stay until you remove them. Changes keeps its entries for 90 days after they end.",
-		"The log, backups and a bucket with versioning keep their data for as long as their own rules say.",
+		remainsOutside,
 	), "\n")
 }
 
@@ -87,10 +92,14 @@ func (c *Pages) describeExpiry(who *web.Person) []string {
 			"Otherwise copies expire by %s, and quarantined mail by %s, unless it was queued and could not be delivered.",
 			c.formatEnd(who, shelves.Keep(vault.Copy)), c.formatEnd(who, shelves.Keep(vault.Held))))
 	}
+	return append(lines, c.describeRecordsExpiry(who)...)
+}
+
+func (c *Pages) describeRecordsExpiry(who *web.Person) []string {
 	if keep, _ := c.history.Retention(); keep > 0 {
-		lines = append(lines, "The history keeps each message’s record, with sender, recipients and the server’s reply. These records expire by "+c.formatEnd(who, keep)+".")
+		return []string{"The history keeps each message’s record, with sender, recipients and the server’s reply. These records expire by " + c.formatEnd(who, keep) + "."}
 	}
-	return lines
+	return nil
 }
 
 // formatEnd returns when something that is stored now expires.

@@ -62,6 +62,8 @@ func (c *Pages) Subject() web.Subject {
 			{Method: "POST", Path: "/vault/{mailbox}", Serve: c.erase, Least: web.Admin, Page: "erase"},
 			{Method: "DELETE", Path: "/vault/{mailbox}", Serve: c.erase, Least: web.Admin, API: true},
 			{Method: "POST", Path: "/vault/{mailbox}/pass", Serve: c.passOn, Least: web.Admin, Page: "erase", API: true},
+			{Method: "GET", Path: "/vault/tenants/{name}", Serve: c.planTenantErasure, Least: web.Operator, API: true},
+			{Method: "DELETE", Path: "/vault/tenants/{name}", Serve: c.eraseTenant, Least: web.Operator, API: true},
 			{Method: "DELETE", Path: "/vault/entries/{id}", Serve: c.dropEntry, Least: web.Operator, API: true},
 			{Method: "POST", Path: "/vault/care", Serve: c.careForVault, Least: web.Operator, API: true},
 		},

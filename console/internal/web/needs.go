@@ -219,6 +219,11 @@ func (s plainSite) TenureOf(owner string) tenure.Tenure {
 	return tenure.Whole(tenant)
 }
 
+func (s plainSite) ListHolders(name string) []tenure.Holder {
+	present, _ := s.Tenant(name)
+	return []tenure.Holder{{Spans: tenure.Whole(name).Spans, Name: present.Name, IsLast: true}}
+}
+
 func (s plainSite) InFile(name string) bool {
 	_, is := s.Tenant(name)
 	return is

@@ -21,6 +21,8 @@ type Ledger interface {
 	// TenureOf returns the Tenure of an owner in canonical form, who is in this tenant by the policy in force. It does
 	// not follow aliases.
 	TenureOf(tenant, owner string) Tenure
+	// ListHolders returns the tenants that have had a name, the last first. There is one even for an unknown name.
+	ListHolders(name string) []Holder
 	// LastSignOut returns the SignOut of an address in canonical form. It does not follow aliases.
 	LastSignOut(address string) SignOut
 	// Stamp returns the Stamp of mail that is filed now.

@@ -172,6 +172,8 @@ type Learner interface {
 type Holders interface {
 	// TenureOf is that of tenure.Names.
 	TenureOf(owner string) tenure.Tenure
+	// ListHolders is that of tenure.Ledger.
+	ListHolders(name string) []tenure.Holder
 	tenure.Questions
 	SignOuts
 	// AwaitsRecords reports whether the pod has just started, and still waits for people's changes: a minute at most.

@@ -3,5 +3,5 @@
 // Whatever can be reached from their exported types has to stay for ever. A Handle has neither exported fields nor
 // methods, so the vault can still change.
 //
-//	access.go   what they need of the vault, and the Handle
+// It also says which entries are a person's or a tenant's, for exporting, erasing and passing on.
 package vaultaccess

@@ -24,6 +24,9 @@ func (s *Site) TenureOf(owner string) tenure.Tenure {
 	return vaultmail.Names{Policy: s.Policy(), Ledger: s.Ledger()}.TenureOf(owner)
 }
 
+// ListHolders implements backend.Holders.
+func (s *Site) ListHolders(name string) []tenure.Holder { return s.Ledger().ListHolders(name) }
+
 // LastSignOut implements backend.SignOuts.
 func (s *Site) LastSignOut(address string) tenure.SignOut { return s.Ledger().LastSignOut(address) }
 
