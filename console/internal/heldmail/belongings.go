@@ -95,7 +95,7 @@ func (c *Pages) FindLosses(q *web.Call, changes []web.Loss) web.Losses {
 	}
 	belongings, err := c.FindBelongings(q.Context(), addresses)
 	if err != nil {
-		losses.Unchecked = "The stores did not answer in time, so stored mail of these addresses may be hidden without being named here."
+		losses.Unchecked = "The stores cannot be read at present. If these addresses have stored mail, it may be hidden without being named here."
 	}
 	for _, l := range changes {
 		if l.Belongings = belongings[l.Address]; !l.IsEmpty() {
