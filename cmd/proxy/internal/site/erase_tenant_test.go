@@ -26,7 +26,8 @@ func TestErasingARenamedTenantWhoseNameIsReused(t *testing.T) {
 		l.give(vault.Held, "ann@b.test", "as z")
 		l.want(409, operatorToken, "DELETE /vault/tenants/x") // it is z now
 
-		l.addCustomer("x", false).write("new.test")
+		next := l.addCustomer("x", false)
+		next.write("new.test")
 		l.loadFile()
 		l.give(vault.Copy, "kim@new.test", "new")
 		l.want(409, operatorToken, "DELETE /vault/tenants/x")
@@ -41,6 +42,12 @@ func TestErasingARenamedTenantWhoseNameIsReused(t *testing.T) {
 		l.wantSubjects("new", "as z", "as x")
 
 		x.present = false
+		l.loadFile()
+		if l.must(operatorToken, "GET /vault/tenants/x?holder=former", &plan); plan.Held != 1 || plan.Copies != 1 {
+			t.Errorf("while the next holder is there: %+v", plan)
+		}
+		next.present = false
+		l.addCustomer("y", false).write("other.test")
 		l.loadFile()
 		l.want(200, operatorToken, "DELETE /vault/tenants/x?holder=former")
 		l.wantStored("new")
