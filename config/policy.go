@@ -20,6 +20,7 @@ func (l *File) buildPolicy() {
 		DomainLevels: l.levels(l.DomainSettings, "domain_settings", lists),
 		Mailboxes:    l.levels(l.Mailboxes, "mailboxes", lists),
 		Aliases:      l.Aliases,
+		Staff:        l.listStaff(),
 		Vault:        l.HasVault(),
 		Live:         cmp.Or(l.Settings.Live, new(policy.LiveLists)), // so that a program can use l.Policy as it is
 		Provision:    l.Provision.Route,
@@ -151,7 +152,7 @@ func (l *File) level(c *Level, path string, lists *listReader) policy.Level {
 		Contact: c.Contact, Quarantine: c.Quarantine, Soft: c.Soft, Shadow: c.Shadow, SubjectMark: c.SubjectMark,
 		Ambiguity: c.Ambiguity, OverLimit: c.OverLimit, Unscannable: c.Unscannable,
 		Block:       lists.list("block", itemsOf(c.Block, join(path, "block"))),
-		Sensitivity: c.Sensitivity, Copies: l.copies(c, path),
+		Sensitivity: c.Sensitivity, Copies: l.copies(c, path), AliasOf: c.AliasOf,
 	}
 	l.checkOverruled(c, path)
 	l.greylists = l.greylists || c.Greylist.Mode == policy.GreylistDoubt || c.Greylist.Mode == policy.GreylistAll

@@ -20,6 +20,15 @@ func (l *File) inheritMay() {
 	}
 }
 
+// listStaff returns the addresses of all operators, admins and helpdesk, as they are written.
+func (l *File) listStaff() []string {
+	all := slices.Concat(l.Console.Operators, l.Admins, l.Helpdesk)
+	for i := range l.Tenants {
+		all = append(append(all, l.Tenants[i].Admins...), l.Tenants[i].Helpdesk...)
+	}
+	return all
+}
+
 // checkStaff warns of operators, admins and helpdesk who cannot sign in. It needs the policy.
 func (l *File) checkStaff() {
 	check := func(path string, addresses []string) {

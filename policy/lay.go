@@ -49,6 +49,9 @@ func (b *builder) lay(before *Scope, tenant string, level *Level, path string) *
 	if path != "" {
 		path += "."
 	}
+	if level.AliasOf != "" && where != "domain" {
+		b.fail(path+"alias_of", "only a domain can be an alias; write it under domain_settings")
+	}
 	b.addContact(path+"contact", level.Contact)
 	sc.shadow = sc.shadow || level.Shadow
 	sc.soft = sc.soft || level.Soft

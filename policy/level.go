@@ -57,6 +57,8 @@ type Level struct {
 	ProtectedNames []ProtectedName
 	// Banned is for the module that finds words and links in incoming mail.
 	Banned banlist.Entries
+	// AliasOf is only for a single domain. It names another of the same tenant, whose addresses stand for the same people.
+	AliasOf string
 	// Groups count only in the Level of a tenant, and in the global one for domains without a tenant.
 	Groups []Group
 	// Ambiguity and OverLimit decide about findings of the classes Ambiguous

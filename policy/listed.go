@@ -53,13 +53,16 @@ func (s *Snapshot) sharedScope(m Mailbox, own *Scope) *Scope {
 	return s.ofAddress(mailbox)
 }
 
-// withFurther returns some aliases, followed by the further addresses of m as if they were aliases.
+// withFurther returns some aliases, followed by the joined and the further addresses of m as if they were aliases.
 func (s *Snapshot) withFurther(some []*alias, m Mailbox) []*alias {
+	all := some[:len(some):len(some)]
+	for _, joined := range s.JoinedAddresses(m) {
+		all = append(all, &alias{from: joined, to: m})
+	}
 	lists := s.mailboxLists()
 	if lists == nil {
-		return some
+		return all
 	}
-	all := some[:len(some):len(some)]
 	for _, further := range lists.FurtherAddresses(s.TenantOf(m.Domain), m) {
 		if mailbox, _ := s.listedMailbox(further); mailbox != further && s.TenantOf(further.Domain) == s.TenantOf(m.Domain) && find(s.aliases, further) == nil {
 			all = append(all, &alias{from: further, to: m})
@@ -76,8 +79,12 @@ func (s *Snapshot) HasMailbox(to Mailbox) bool {
 }
 
 // LacksMailbox reports whether a recipient, as named in RCPT, is known not to exist: its tenant has
-// "recipients: listed", and a complete list without it. Aliases and postmasters always exist.
+// "recipients: listed", and a complete list without it. Aliases and postmasters always exist. So does an address at an
+// alias domain if the same name at the main domain does, also if a role keeps the two apart.
 func (s *Snapshot) LacksMailbox(to Mailbox) bool {
+	if main := s.MainDomain(to.Domain); main != "" && !s.LacksMailbox(Mailbox{to.Local, main}) {
+		return false
+	}
 	lists := s.mailboxLists()
 	if lists == nil || s.incomplete {
 		return false

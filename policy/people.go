@@ -120,8 +120,16 @@ type informedPeople interface {
 // Person returns the mailbox whose decisions apply to a recipient, as named in RCPT. For an alias
 // it is the mailbox that the alias stands for, and for ann+shop@ it is ann@, unless ann+shop@ has
 // settings of its own. An alias may have a detail, too. For a further address in a list of
-// mailboxes it is its mailbox.
+// mailboxes it is its mailbox, and for one at an alias domain it is that of its MainAddress.
 func (s *Snapshot) Person(to Mailbox) Mailbox {
+	if main, ok := s.findJoined(to); ok {
+		to = main
+	}
+	return s.followEntries(to)
+}
+
+// followEntries is Person without alias domains.
+func (s *Snapshot) followEntries(to Mailbox) Mailbox {
 	for range 2 { // info+shop@ is info@, which may stand for ann+info@
 		to, _ = s.Alias(to)
 		if mailbox, listed := s.listedMailbox(to); listed {

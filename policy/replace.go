@@ -172,6 +172,7 @@ func (c *change) clear() {
 			c.postmasters = append(c.postmasters, m)
 		}
 		aliases, r.mailboxes = append(append(aliases, r.aliases...), r.incoming()...), nil
+		r.aliasDomains = nil
 	}
 	for _, a := range c.removeAliases(aliases) {
 		if c.isForeign(a) { // its way may end elsewhere now, or at another Scope

@@ -12,6 +12,8 @@ type resident struct {
 	aliases   []*alias            // at this domain
 	into      map[string][]*alias // by the next alias or the mailbox of their way, which is here
 	contacts  map[string]Mailbox
+
+	aliasDomains []string // whose main domain this is
 }
 
 // resident returns the entry of a canonical domain for changing it.
@@ -22,7 +24,7 @@ func (b *builder) resident(domain string) *resident {
 	}
 	own := &resident{}
 	if r != nil { // another Snapshot has it, too
-		*own = resident{slices.Clip(r.mailboxes), slices.Clip(r.aliases), maps.Clone(r.into), maps.Clone(r.contacts)}
+		*own = resident{slices.Clip(r.mailboxes), slices.Clip(r.aliases), maps.Clone(r.into), maps.Clone(r.contacts), r.aliasDomains}
 		for key, aliases := range own.into {
 			own.into[key] = slices.Clip(aliases)
 		}

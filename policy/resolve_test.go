@@ -65,6 +65,9 @@ func TestEachSettingChangesTheID(t *testing.T) {
 		}
 	}
 	for i, f := range reflect.VisibleFields(reflect.TypeFor[Level]()) {
+		if f.Name == "AliasOf" { // it chooses the Scope of another address: see TestAliasDomainJoinsAddresses
+			continue
+		}
 		inner := f.Type
 		if inner == reflect.TypeFor[*Digest]() {
 			inner = inner.Elem()

@@ -119,10 +119,19 @@ func (sc *Scope) UserRules() bool { return sc != nil && sc.user != nil }
 // the settings. Findings in the content and rules with an action of the operator's still
 // count. An alias can be a postmaster by its own name, so call Scope before Alias.
 func (s *Snapshot) Scope(m Mailbox) *Scope {
-	if a := find(s.aliases, m); a != nil {
-		return s.withGroup(m, s.sharedScope(a.to, a.scope))
+	sc := s.scopeByEntries(m)
+	if main, ok := s.findJoined(m); ok && !sc.postmaster {
+		sc = s.scopeByEntries(main)
 	}
-	return s.withGroup(m, s.sharedScope(m, s.ofAddress(m)))
+	return s.withGroup(m, sc)
+}
+
+// scopeByEntries is Scope without alias domains and groups.
+func (s *Snapshot) scopeByEntries(m Mailbox) *Scope {
+	if a := find(s.aliases, m); a != nil {
+		return s.sharedScope(a.to, a.scope)
+	}
+	return s.sharedScope(m, s.ofAddress(m))
 }
 
 // ofAddress returns the Scope of an address that is no alias.

@@ -25,6 +25,8 @@ type Settings struct {
 	// Aliases has the mailbox for which each address stands: recipients are rewritten before
 	// routing. That mailbox may be an alias itself.
 	Aliases map[string]string
+	// Staff are the addresses that have a role. No Level.AliasOf joins them to another.
+	Staff []string
 	// Edits change the Level of some owners, whose names are the keys. New calls each with a copy
 	// of the Level that Snapshot.Own would return without it, or with an empty one. An edit may set
 	// the fields, but not change what they point to. Those of unknown tenants are ignored.

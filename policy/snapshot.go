@@ -32,6 +32,9 @@ type Snapshot struct {
 	aliases       table[*alias]    // the same
 	residents     table[*resident] // by domain
 
+	hasAliasDomains bool            // some domain is an alias, or was one
+	staff           map[string]bool // by Mailbox.AppendTo
+
 	people      People                     // nil: nobody has decided anything
 	releaseWord func(tenant string) string // nil: there is none
 }
@@ -103,6 +106,7 @@ func New(settings Settings) (*Snapshot, error) {
 	b.Snapshot.routes = newRouteList(b.routes)
 	b.layTop(&settings.Level)
 	b.addScopes(&settings)
+	b.addStaff(settings.Staff)
 	b.addPostmasters()
 	b.sortTenants()
 	b.addRelay(&settings.Relay)

@@ -89,6 +89,7 @@ type zone struct {
 	scope *Scope // nil: they have no settings, and the Scope is the owner's
 	place *place // the same
 	laid  *Scope // scope before it was interned; nil unless there are groups to lay over it
+	main  string // of an alias domain; "": it is none
 }
 
 // source returns the Source of a key in the settings of o. A nil o stands for the top level.
@@ -128,6 +129,7 @@ func (b *builder) addScopes(settings *Settings) {
 	}
 	b.editDomains()
 	b.joinDomains()
+	b.addAliasDomains()
 	b.addMembers()
 	b.addMailboxes(settings.Mailboxes, nil, "")
 	b.addAliases(settings.Aliases, nil, "")

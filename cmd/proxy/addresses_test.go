@@ -28,7 +28,7 @@ dns: {servers: ["$dns"]}
 auth: {enabled: false}
 reputation: {enabled: false}
 routes:
-  - {domains: [bücher.test, shop.bücher.test, sub.bücher.test], servers: [{address: "$server"}], tls: none}
+  - {domains: [bücher.test, old.bücher.test, shop.bücher.test, sub.bücher.test], servers: [{address: "$server"}], tls: none}
   - {domains: [plain.test], contact: desk@xn--bcher-kva.test, servers: [{address: "$server"}], tls: none}
   - {name: archive, recipient: archive@bücher.test, servers: [{address: "$server"}], tls: none}
 contact: help@xn--bcher-kva.test
@@ -40,7 +40,7 @@ user_rules:
 rules: {headers.from_brand: {action: reject}, protected.name: {action: reject}}
 sites: ["brand example bank = südbank.test"]
 protected_names: [{name: Pat Miller, addresses: [pat@grün.test]}]
-domain_settings: {sub.bücher.test: {block: [domain.test]}}
+domain_settings: {sub.bücher.test: {block: [domain.test]}, old.bücher.test: {alias_of: bücher.test}}
 mailboxes: {box@bücher.test: {block: [mailbox.test], digest: {to: ann@bücher.test}}}
 aliases: {office@bücher.test: ann@bücher.test}
 groups: [{name: g, members: [member@bücher.test], block: [group.test], banned: {links: [böse.test]}}]
@@ -79,6 +79,7 @@ var addressKeys = map[string]func(*international){
 	"Tenant.Domains":        func(s *international) { s.wantBlock("a@tenant.test", "ann@shop.bücher.test") },
 	"Tenant.DomainSettings": func(s *international) { s.wantBlock("a@domain.test", "ann@shop.bücher.test") },
 	"Tenant.Mailboxes":      func(s *international) { s.wantBlock("a@mailbox.test", "box@shop.bücher.test") },
+	"Level.AliasOf":         func(s *international) { s.wantBlock("a@mailbox.test", "box@old.bücher.test") },
 	"Level.Block":           func(s *international) { s.wantBlock("bad@grün.test", "ann@bücher.test") },
 	"groupSection.Members":  func(s *international) { s.wantBlock("a@group.test", "member@bücher.test") },
 	"bannedSection.Links": func(s *international) {
