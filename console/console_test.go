@@ -17,6 +17,7 @@ func TestPagesAnswer(t *testing.T) {
 	addFactors(w.Console, w.book.Book)
 	people := []*visitor{w.stranger(), w.as("user", "ann@school.test"), w.as("user", "it@school.test"), w.as("operator", "")}
 	shown := map[string]bool{"restore": true, "erase": true} // these need a vault: TestRestoreInSteps, TestErase
+	shown["alias-domain"] = true                             // TestEveryChangeByEveryRoleAndWay
 	shown["mailbox-removal"] = true                          // TestPageOfMailboxes
 	for _, c := range []struct {
 		page, path, text string

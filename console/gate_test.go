@@ -65,6 +65,7 @@ var trials = []trial{
 	{"school.test", ruleset.Exception, "partner.test", ruleset.Entry{Rules: []string{web.FileTypeRule}}.Encode(), "aAo", "o"},
 	{"tenant:school", ruleset.ProtectedName, "Ann Lee", ruleset.Entry{}.Encode(), "aAo", "o"},
 	{"school.test", routing.TLS, "", "may", "aAo", "o"},
+	{"school.test", routing.AliasOf, "", "pupils.test", "aAo", "o"},
 	{"tenant:", routing.Domain, "new.test", "yes", "", ""}, // there are tenants
 	{ann, settings.Threshold, "reject", "99", "aAo", "o"},
 	{"school.test", settings.Threshold, "reject", "99", "aAo", "o"},
@@ -115,6 +116,9 @@ func (c trial) change() settings.Change {
 	return settings.Change{Owner: c.owner, Kind: c.kind, Name: c.name, Value: c.value}
 }
 
+// isDecision reports whether c is about a held message.
+func (c trial) isDecision() bool { return web.IsFinal(c.kind) && web.IsMailbox(c.owner) }
+
 func (c trial) isEntry() bool { return c.kind == settings.Allow || c.kind == settings.Block }
 
 // setting returns the key of a trial's setting in JSON, its value there, and the fields of its form.
@@ -160,7 +164,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.send("POST", "/summary/"+c.owner, `{"on":true}`)
 		case c.kind == backend.ChecklistKind:
 			return v.send("POST", web.ChecklistPath, `{"do":"skip","step":"`+c.name+`"}`)
-		case web.IsFinal(c.kind):
+		case c.isDecision():
 			return v.send("POST", "/quarantine/"+c.name+"/"+c.kind, `{"rcpt":"`+c.owner+`"}`)
 		}
 		if ruleset.IsKind(c.kind) || c.kind == routing.Domain {
@@ -176,6 +180,8 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.press("/lists/"+c.owner, "entries", c.name, "to", c.kind)
 		case ruleset.IsKind(c.kind):
 			return v.press("/rules/"+c.owner, "setting", c.kind, "name", c.name, "test", "no_tls", "value", "", "score", "2", "rules", web.FileTypeRule)
+		case c.kind == routing.AliasOf:
+			return v.press("/domains/"+c.owner+"/alias", "of", c.value)
 		case c.kind == routing.Domain:
 			return v.press("/domains/" + c.name)
 		case c.kind == backend.ProtectionKind:
@@ -192,7 +198,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.press("/lists/"+c.owner, "banned", "words", "add", "gift cards")
 		case c.kind == banlist.PageRecords:
 			return v.press("/lists/"+c.owner, "banned", "links", "add", "page:bit.ly/a")
-		case web.IsFinal(c.kind):
+		case c.isDecision():
 			return v.press("/quarantine/"+c.name+"/"+c.kind, "rcpt", c.owner)
 		}
 		key, _, fields := c.setting()
@@ -202,7 +208,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		switch {
 		case c.kind == settings.Block && c.owner == ann:
 			return v.press("/quarantine", "id", springFair+" "+ann, "do", "block")
-		case web.IsFinal(c.kind):
+		case c.isDecision():
 			return v.press("/quarantine", "id", c.name+" "+c.owner, "do", c.kind)
 		}
 		return nil
@@ -246,6 +252,7 @@ func newGateWorld(t *testing.T) (w *world, browsers map[rune]*visitor, link stri
 	w.fill()
 	w.rejectWrongly()
 	w.site.shadow = []string{"shadow"}
+	w.site.tenants[2].Domains = []string{"pupils.test", "school.test"}
 	w.site.tenants[0].Helpdesk, w.site.tenants[0].Admins = []string{visitors['H']}, []string{visitors['A']}
 	for i := range w.site.tenants {
 		w.site.tenants[i].May.Admins = append(slices.Clone(w.site.tenants[i].May.Admins), "rules")

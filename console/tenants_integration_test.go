@@ -9,6 +9,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"sluice/internal/problem"
+	"sluice/internal/vault"
+	"sluice/policy"
 )
 
 // A lastingShop has a provisioned tenant that outlasts world.reset.
@@ -32,6 +34,26 @@ func TestTenantPagesInChromium(t *testing.T) {
 	}, func(scheme string, width int64) bool {
 		return scheme == "light" && width > 500
 	})
+}
+
+func TestAliasDomainsInChromium(t *testing.T) {
+	w, admin := newStocked(t), visitors['a']
+	domains := []string{"annex.test", "pupils.test", "school.test"}
+	w.site.tenants[2].Domains = domains
+	site := &judgingSite{wholeSite: wholeSiteOf(w.Console), w: w.world}
+	site.file.Routes, site.file.Staff = []policy.Route{{Name: "school", Tenant: "school", Domains: domains, MX: true}}, []string{admin}
+	w.setSite(site)
+	w.put(vault.Held, ann, "Trip")
+	w.put(vault.Copy, admin, "Minutes")
+	w.afterReset = func() { w.as("operator", "").send("PATCH", "/settings/annex.test", `{"alias_of": "pupils.test"}`) }
+	w.lookAt(t, []screen{
+		{"domain-choice", "user", admin, "/domains/school.test", ""},
+		{"domain-main", "user", admin, "/domains/pupils.test", ""},
+		{"domain-alias", "user", admin, "/domains/annex.test", ""},
+		{"domain-alias-ask", "user", admin, "/domains/school.test/alias?of=pupils.test", ""},
+		{"domain-alias-saved", "user", admin, "/domains/school.test/alias?of=pupils.test", "main .go"},
+		{"domain-alias-end", "user", admin, "/domains/annex.test/alias", ""},
+	}, func(scheme string, width int64) bool { return (scheme == "light") == (width == 320) })
 }
 
 func TestTableOfTenantsInChromium(t *testing.T) {

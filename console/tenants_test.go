@@ -110,6 +110,8 @@ var tenantQuestions = []question{
 	{"GET", "/tenants/{name}", "shop", "", [4]int{404, 404, 404, 200}},
 	{"PUT", "/tenants/{name}", `bar {"domains":["bar.test"]}`, "", [4]int{404, 404, 404, 200}},
 	{"GET", "/domains/{domain}", "school.test", "", [4]int{404, 404, 200, 200}},
+	{"GET", "/domains/{domain}/alias", "school.test/alias?of=clinic.test", "", [4]int{404, 404, 400, 400}},
+	{"GET", "/domains/{domain}/alias", "clinic.test/alias?of=school.test", "", [4]int{404, 404, 404, 400}},
 	{"GET", "/domains/{domain}", "shop.test", "", [4]int{404, 404, 404, 200}},
 	{"GET", "/domains/{domain}", "new.test?tenant=school", "", [4]int{404, 404, 200, 200}},
 	{"GET", "/domains/{domain}", "shop.test?tenant=shop", "", [4]int{404, 404, 404, 200}},

@@ -516,6 +516,8 @@ func set(level *policy.Level, kind string, records []record) {
 		endShadow(level, records[0])
 	case forwardingKind:
 		allowForwarding(level)
+	case routing.AliasOf:
+		level.AliasOf = string(records[0].value)
 	case llmKind:
 		turnLLMOff(level)
 	case SubjectMark:

@@ -13,9 +13,12 @@ const provisionFormat = 1
 // ignore the question, and answer provisionFormat.
 const homeFormat = 2
 
+// aliasDomainFormat asks in the same way whether a pod knows alias domains.
+const aliasDomainFormat = 3
+
 func answerProvision(_ context.Context, body []byte) []byte {
-	if slices.Equal(body, []byte{homeFormat}) {
-		return []byte{homeFormat}
+	if slices.Equal(body, []byte{homeFormat}) || slices.Equal(body, []byte{aliasDomainFormat}) {
+		return []byte{body[0]}
 	}
 	return []byte{provisionFormat}
 }
@@ -46,7 +49,11 @@ func (b *Book) UnawarePods(ctx context.Context) []string {
 	}
 	b.roll.mu.Unlock()
 	if first {
-		round.unaware = b.findUnaware(context.WithoutCancel(ctx))
+		var question []byte
+		if f := b.file.Load(); f != nil && f.template == nil {
+			question = []byte{homeFormat}
+		}
+		round.unaware = b.findUnaware(context.WithoutCancel(ctx), question)
 		b.roll.mu.Lock()
 		b.roll.current = nil
 		b.roll.mu.Unlock()
@@ -56,27 +63,24 @@ func (b *Book) UnawarePods(ctx context.Context) []string {
 	return round.unaware
 }
 
-func (b *Book) findUnaware(ctx context.Context) []string {
-	_, silent := b.callPods(ctx, provisionCall)
+// findUnaware returns the running pods that do not know the format in a question.
+func (b *Book) findUnaware(ctx context.Context, question []byte) []string {
+	_, silent := b.callPods(ctx, provisionCall, question)
 	if len(silent) == 0 {
 		return nil
 	}
-	running, _ := b.callPods(ctx, shardsCall, silent...) // all versions answer this
+	running, _ := b.callPods(ctx, shardsCall, nil, silent...) // all versions answer this
 	if len(running) == 0 {
 		return nil
 	}
-	_, unaware := b.callPods(ctx, provisionCall, running...) // they may have been busy
+	_, unaware := b.callPods(ctx, provisionCall, question, running...) // they may have been busy
 	slices.Sort(unaware)
 	return unaware
 }
 
-// callPods sends a call to the named pods, or to all others. An answer that is too old for the file
+// callPods sends a call to the named pods, or to all others. An answer that does not repeat the question
 // counts as none.
-func (b *Book) callPods(ctx context.Context, kind byte, to ...string) (answered, silent []string) {
-	var question []byte
-	if f := b.file.Load(); kind == provisionCall && f != nil && f.template == nil {
-		question = []byte{homeFormat}
-	}
+func (b *Book) callPods(ctx context.Context, kind byte, question []byte, to ...string) (answered, silent []string) {
 	for pod, answer := range b.config.Pods.Call(ctx, kind, question, to...) {
 		if answer == nil || question != nil && !slices.Equal(answer, question) {
 			silent = append(silent, pod.Name)

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	groups "sluice/internal/tenant/group"
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 )
 
@@ -26,6 +27,8 @@ var references = map[string]reference{
 	Helpdesk: {addresses: inName},
 	Key:      {addresses: groupMembers, without: groupsWithoutMembers},
 	Digest:   {addresses: digestReader, without: digestWithoutReader},
+
+	routing.AliasOf: {addresses: func(_, main string) []string { return []string{main} }},
 }
 
 func inName(name, _ string) []string { return []string{name} }

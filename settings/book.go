@@ -247,7 +247,8 @@ func (b *Book) Get(owner, kind, name string) (Record, bool) {
 	return Record{}, false
 }
 
-// Of returns all values of one kind in force for an owner, sorted by name.
+// Of returns all values of one kind in force for an owner, sorted by name. A mailbox also has those of its
+// addresses at alias domains, as far as they are lists or decisions about held mail.
 func (b *Book) Of(owner, kind string) []Record {
 	k := kindOf(kind)
 	owner, _, err := normalOwner(owner)
@@ -260,7 +261,7 @@ func (b *Book) Of(owner, kind string) []Record {
 		since := b.accessedSince(owner)
 		all = slices.DeleteFunc(all, func(r Record) bool { return r.Time.UnixMicro() < since })
 	}
-	return all
+	return b.addJoined(all, owner, k)
 }
 
 func (p packed) standing(owner string, number byte, now int64) (all []Record) {

@@ -350,6 +350,7 @@ func (p people) TenureOf(tenant, owner string) (t tenure.Tenure) {
 	if holder := own.now().Holder; holder != tenant && p.WasClaimed(policy.DomainOf(owner)) { // a claim has only the name
 		t.Mark += " " + holder
 	}
+	p.followMainAddress(&t, owner)
 	return t
 }
 

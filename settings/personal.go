@@ -24,28 +24,36 @@ func (p people) Of(to, sender policy.Mailbox, peer netip.Addr) policy.Personal {
 
 // OfOrigin implements policy.OriginPeople.
 func (p people) OfOrigin(to policy.Mailbox, o policy.Origin) (decided policy.Personal) {
-	records := p.recordsOf(to)
-	if r, _ := records.next(); r.raw == nil {
+	records, joined := p.recordsOf(to), p.listJoined(to)
+	if r, _ := records.next(); r.raw == nil && joined == nil {
 		return decided
 	}
 	var space [2 * policy.AddressSpace]byte
 	sought := policy.SeekOrigin(o, space[:0]) // alone in its statement, which saves a copy on the stack
-	decided.Sensitivity = p.compare(records, &sought)
+	decided.Sensitivity = p.compare(records, 0, &sought)
+	p.compareJoined(joined, &sought)
 	decided.Listing, decided.Awaits = sought.Listing(), sought.Awaits()
 	return decided
 }
 
 // Compare is for policy.Snapshot.FindEntry.
 func (p people) Compare(to policy.Mailbox, sought *policy.OriginSought) {
-	p.compare(p.recordsOf(to), sought)
+	p.compare(p.recordsOf(to), 0, sought)
+	p.compareJoined(p.listJoined(to), sought)
 }
 
-// compare gives sought the entries among a mailbox's records. It returns the sensitivity, whose record follows them.
-func (p people) compare(records packed, sought *policy.OriginSought) (sensitivity float64) {
+func (p people) compareJoined(joined []joinedOwner, sought *policy.OriginSought) {
+	for _, j := range joined {
+		p.compare(recordsOf(&p.memory, j.address), j.since, sought)
+	}
+}
+
+// compare gives sought the entries among a mailbox's records from a time on. It returns the sensitivity, whose record follows them.
+func (p people) compare(records packed, since int64, sought *policy.OriginSought) (sensitivity float64) {
 	now := p.now().UnixMicro()
 	for r, rest := records.next(); r.raw != nil && r.kind <= sensitivityNumber; r, rest = rest.next() {
 		switch {
-		case !r.holds(now):
+		case !r.holds(now), r.version.time < since:
 		case r.kind == allowNumber:
 			sought.Allow(r.name)
 		case r.kind == blockNumber:

@@ -51,6 +51,9 @@ func (b *Book) Put(ctx context.Context, who string, changes ...Change) error {
 	if err := b.agrees(slices.SortedFunc(slices.Values(slices.Concat(cleared, wanted)), checked.compare)); err != nil {
 		return err
 	}
+	if err := b.checkPodsJoin(ctx, wanted); err != nil {
+		return err
+	}
 	if err := b.write(ctx, who, cleared, wanted); err != nil {
 		return err
 	}
@@ -114,6 +117,7 @@ func (b *Book) compared(changes []Change) ([]checked, error) {
 		}
 		all = append(all, checked{Change: c, kind: k, index: i})
 	}
+	all = b.spreadRemovals(all)
 	slices.SortStableFunc(all, checked.compare)
 	b.compareWithNow(all, now.UnixMicro())
 	last := all[:0]

@@ -75,7 +75,7 @@ func (k *kind) appliesTo(whose owners) bool {
 // mayContradict reports whether policy can refuse a change that is valid by itself.
 func (k *kind) mayContradict() bool {
 	return k.name == Threshold || k.name == SubjectMark || k.name == Alias || k.name == Servers || k.name == Key || banlist.IsRecordKind(k.name) ||
-		ruleset.IsKind(k.name)
+		ruleset.IsKind(k.name) || k.name == routing.AliasOf
 }
 
 // owners says who can have settings of a kind.
@@ -111,6 +111,7 @@ var kinds = []kind{
 	{9, Servers, domains | tenants, checkServers, 0, true},
 	{56, routing.TLS, domains | tenants, checkTLS, 0, true},
 	{routedNumber, routing.Domain, tenants, checkRouted, 0, true},
+	{aliasOfNumber, routing.AliasOf, domains, checkAliasOf, 0, true},
 	{10, Admin, tenants, checkPerson, 0, true},
 	{11, Helpdesk, tenants, checkPerson, 0, true},
 	{12, Ask, mailboxes, checkHold, 15 * day, false},

@@ -69,7 +69,8 @@ func (s *clearing) signOut(mailbox string) {
 		}
 	}
 	for _, other := range in.AliasesThrough(m) {
-		if address := string(other.AppendAddress(nil)); s.book.isAlias(address) || s.book.mailboxDeed(address).Renamed != nil {
+		_, isJoined := in.MainAddress(other)
+		if address := string(other.AppendAddress(nil)); isJoined || s.book.isAlias(address) || s.book.mailboxDeed(address).Renamed != nil {
 			add(address)
 		}
 	}

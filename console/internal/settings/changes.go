@@ -185,6 +185,7 @@ var kindWords = map[string]struct {
 	ruleset.ProtectedName: {"Name protected", "Name no longer protected", false},
 	routing.TLS:           {"TLS to the mail servers", "", true},
 	routing.Domain:        {"Domain %s added", "Domain %s removed", false},
+	routing.AliasOf:       {"Alias of the domain", "", true},
 	settings.Threshold:    {"Points for %s", "", true},
 	settings.Sensitivity:  {"How strict", "", true},
 	settings.SubjectMark:  {"Mark in front of subjects", "", true},

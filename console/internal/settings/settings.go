@@ -71,6 +71,7 @@ var settable = []setting{
 	{"oidc", settings.OIDC, (*Pages).changeOIDC},
 	{"banned", banlist.Setting, (*Pages).changeBanned},
 	{"aliases", settings.Alias, (*Pages).changeAliases},
+	{routing.AliasOf, routing.AliasOf, changeText(routing.AliasOf)},
 	{"servers", settings.Servers, changeServers},
 	{"tls", routing.TLS, changeText(routing.TLS)},
 	{"admins", settings.Admin, changePeople(settings.Admin)},

@@ -20,6 +20,7 @@ type domainPage struct {
 	// TLS is apart from Records, as programs publish those, and wait until all are found.
 	TLS []web.DNSRecord `json:"tls"`
 
+	Alias      aliasing     `json:"-"`
 	NeedsProof bool         `json:"-"`
 	MayRemove  bool         `json:"-"`
 	Wrong      *web.Failure `json:"-"`
@@ -47,6 +48,7 @@ func (c *Pages) domainOf(q *web.Call) (*domainPage, error) {
 	switch mayChange := c.rights.MaySet(q.Who, owner, page.change().Kind); {
 	case page.Active && c.rights.Over(q.Who, domain) >= web.Admin:
 		page.MayRemove = mayChange && slices.Contains(c.listAdded(page.Tenant), domain)
+		page.Alias = c.findAliasing(q.Who, page.Tenant, domain)
 	case page.Active, page.Tenant == "" && !c.site.TakesDomains(""), c.rights.Over(q.Who, owner) == web.Nobody:
 		return nil, web.ErrNotFound
 	case !mayChange:

@@ -62,6 +62,8 @@ func (c *Pages) Subject() web.Subject {
 			{Method: "GET", Path: "/domains", Serve: c.openDomain, Least: web.Admin, Page: "none"},
 			{Method: "GET", Path: "/domains/{domain}", Serve: c.showDomain, Least: web.Admin, Page: "domain", API: true},
 			{Method: "POST", Path: "/domains/{domain}", Serve: c.changeDomain, Least: web.Admin, Page: "domain"},
+			{Method: "GET", Path: "/domains/{domain}/alias", Serve: c.previewAlias, Least: web.Admin, Page: "alias-domain", API: true},
+			{Method: "POST", Path: "/domains/{domain}/alias", Serve: c.changeAlias, Least: web.Admin, Page: "alias-domain"},
 		},
 		Templates: templates,
 		View:      func(v *web.View) any { return &view{v, c} },

@@ -50,7 +50,7 @@ type guard struct {
 	mailbox, domain, tenant right
 	// check returns an error if the person may not set this name to this value. Nil: he may set all.
 	check func(*Gate, *attempt) error
-	// final is true if Undo does not apply: the change decides about a message, or removes other records.
+	// final is true if Undo does not apply: the change decides about a message, removes other records, or has to be explained first.
 	final bool
 	// access is true for a record that somebody has been at a mailbox's mail. No request can name such
 	// a kind: handlers save it for what they have allowed.
@@ -80,6 +80,7 @@ var guards = map[string]guard{
 	settings.Servers:      {domain: serversRight, tenant: serversRight, check: (*Gate).checkServers},
 	routing.TLS:           {domain: serversRight, tenant: serversRight, check: (*Gate).checkTLS},
 	routing.Domain:        {tenant: domainsRight, check: (*Gate).checkRouted},
+	routing.AliasOf:       {domain: aliasesRight, final: true}, // its own page says first what follows
 	settings.Admin:        {tenant: PeopleRight},
 	settings.Helpdesk:     {tenant: PeopleRight},
 	factor.Setting:        {tenant: PeopleRight, check: (*Gate).checkSecondFactor},

@@ -183,6 +183,9 @@ func (c *Setup) Changed(owner string) (v Values) {
 	if address := one(backend.OutageKind); address != nil {
 		v.OutageAddress = new(strings.TrimSpace(*address))
 	}
+	if main := one(routing.AliasOf); main != nil {
+		v.AliasOf = *main
+	}
 	if mode := one(routing.TLS); mode != nil {
 		v.TLS = *mode
 	}

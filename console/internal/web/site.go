@@ -83,6 +83,8 @@ type Values struct {
 	Admins      []string          `json:"admins"`
 	Helpdesk    []string          `json:"helpdesk"`
 	Domains     []string          `json:"domains,omitempty"` // tenants only
+	// AliasOf is for a domain: the main domain, whose addresses stand for the same people.
+	AliasOf string `json:"alias_of,omitempty"`
 	// Recipients (server or listed) and LDAP are for tenants. Only the console sets them.
 	Recipients string          `json:"recipients,omitempty"`
 	LDAP       json.RawMessage `json:"ldap,omitempty"`

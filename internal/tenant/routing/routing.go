@@ -1,5 +1,5 @@
-// Package routing has what admins change about routes apart from their servers: the TLS mode, and domains that join
-// a route of the configuration file. Package settings keeps these as records, and lays them over the file's routes.
+// Package routing has what admins change about routes apart from their servers: the TLS mode, domains that join
+// a route of the configuration file, and alias domains. Package settings keeps these as records, and lays them over the file.
 package routing
 
 import (
@@ -15,6 +15,8 @@ const (
 	// Domain adds a domain without a tenant, which the kind settings.Domain cannot say. The owner is policy.Everybody.
 	// Name is the domain, Value is "yes".
 	Domain = "routed_domain"
+	// AliasOf makes a domain an alias of another. Value is that, the main domain.
+	AliasOf = "alias_of"
 )
 
 // Modes are the TLS modes that need no further setting, by their words in the configuration file.

@@ -123,6 +123,7 @@ domain_settings:
 		{Owner: "tenant:school", Kind: ruleset.ProtectedName, Name: "=A: #${file:x}", Value: ruleset.Entry{Addresses: []string{"a.test"}}.Encode()},
 		{Owner: "school.test", Kind: ruleset.Exception, Name: "d.test", Value: ruleset.Entry{Rules: []string{"attachment.banned"}}.Encode()},
 		{Owner: "firm.test", Kind: routing.TLS, Value: "may"},
+		{Owner: "b.sub.test", Kind: routing.AliasOf, Value: "c.sub.test"},
 		{Owner: "tenant:", Kind: routing.Domain, Name: "added.test", Value: "yes"},
 		{Owner: "a.sub.test", Kind: settings.Threshold, Name: "tag", Value: "3"},
 		{Owner: "ann@school.test", Kind: settings.Sensitivity, Value: "strict"},

@@ -57,6 +57,7 @@ var exports = map[string]func(*exporter, *exportedLevel, []settings.Record){
 	settings.SubjectMark: (*exporter).addText, settings.Sensitivity: (*exporter).addText,
 	settings.Alias: (*exporter).addAliases, settings.Servers: (*exporter).addServers,
 	settings.Admin: (*exporter).addPeople, settings.Helpdesk: (*exporter).addPeople,
+	routing.AliasOf:   (*exporter).addText,
 	settings.Language: (*exporter).addText, settings.Brand: (*exporter).addBrand,
 	settings.Release: nil, settings.Ask: nil, settings.Delete: nil, settings.OIDC: nil,
 	settings.Read: nil, settings.Search: nil, settings.Download: nil, settings.Restore: nil, settings.Erase: nil, settings.SignIn: nil,

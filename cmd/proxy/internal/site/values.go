@@ -63,7 +63,7 @@ func (s *Site) File(owner string) console.Values {
 	file := s.FilePolicy()
 	v := console.Values{Aliases: map[string]string{}}
 	if !strings.ContainsAny(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner) {
-		v.Servers = serversOf(file.Route(owner))
+		v.Servers, v.AliasOf = serversOf(file.Route(owner)), file.MainDomain(owner)
 	}
 	if own, _ := file.Own(owner); own != nil {
 		v.Thresholds, v.SubjectMark, v.Sensitivity = own.Thresholds, own.SubjectMark, string(own.Sensitivity)
@@ -99,6 +99,9 @@ func (s *Site) InForce(owner string) console.Values {
 		Thresholds: now.Thresholds, SubjectMark: now.SubjectMark, Sensitivity: string(now.Sensitivity), Digest: new(digestsOf(now.Digest)),
 	}
 	v.Language, v.Brand = s.look(owner)
+	if _, err := policy.NormalDomain(owner); err == nil {
+		v.AliasOf = in.MainDomain(owner)
+	}
 	if !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner) {
 		v.Servers = serversOf(in.Route(policy.DomainOf(owner)))
 	}

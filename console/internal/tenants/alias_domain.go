@@ -1,0 +1,137 @@
+package tenants
+
+import (
+	"maps"
+	"slices"
+
+	"sluice/console/internal/web"
+	"sluice/internal/tenant/routing"
+	"sluice/policy"
+	"sluice/settings"
+)
+
+// An aliasing is what a domain's page says about alias domains.
+type aliasing struct {
+	Main      string   // of which the domain is an alias
+	IsInFile  bool     // so the console cannot take it back
+	Aliases   []string // of the domain
+	Choices   []string // of which it can become an alias
+	MayChange bool
+}
+
+func (c *Pages) findAliasing(p *web.Person, tenant, domain string) aliasing {
+	in := c.site.Adviser().Policy
+	a := aliasing{Main: in.MainDomain(domain), MayChange: c.rights.MaySet(p, domain, routing.AliasOf)}
+	a.IsInFile = c.Site.File(domain).AliasOf != ""
+	for _, other := range c.setup.Tenant(tenant).Domains {
+		switch main := in.MainDomain(other); {
+		case main == domain:
+			a.Aliases = append(a.Aliases, other)
+		case main == "" && other != domain:
+			a.Choices = append(a.Choices, other)
+		}
+	}
+	return a
+}
+
+// An aliasPage says what follows if a domain becomes an alias, or stops being one.
+type aliasPage struct {
+	Domain string `json:"domain"`
+	Main   string `json:"alias_of"`
+	// Joined and Apart are the addresses that have stored mail or lists. They are empty if the domain is an alias already.
+	Joined   []aliasRow `json:"joined"`
+	Apart    []aliasRow `json:"apart"`
+	Warnings []string   `json:"warnings,omitempty"`
+
+	Ends  bool         `json:"-"` // the domain is an alias of Main
+	Saved *web.Note    `json:"-"`
+	Wrong *web.Failure `json:"-"`
+}
+
+// An aliasRow is an address at an alias domain, with what it has under its own name.
+type aliasRow struct {
+	Address string `json:"address"`
+	Mailbox string `json:"mailbox,omitempty"` // that gets it
+	Stored  int    `json:"stored"`
+	Entries int    `json:"list_entries"`
+}
+
+// findAliasPage returns the page that a request is about, without its addresses. An empty main asks to end the alias.
+func (c *Pages) findAliasPage(q *web.Call, main string) (*aliasPage, error) {
+	domain, err := web.ParseDomain(q.PathValue("domain"))
+	switch {
+	case err != nil || c.rights.Over(q.Who, domain) < web.Admin:
+		return nil, web.ErrNotFound
+	case !c.rights.MaySet(q.Who, domain, routing.AliasOf):
+		return nil, web.ErrForbidden
+	}
+	page := &aliasPage{Domain: domain, Joined: []aliasRow{}, Apart: []aliasRow{}}
+	if main == "" {
+		if page.Main, page.Ends = c.setup.Changed(domain).AliasOf, true; page.Main == "" || c.Site.File(domain).AliasOf != "" {
+			return nil, web.Conflict("of", "The domain "+domain+" is no alias, or the configuration file makes it one.")
+		}
+		return page, nil
+	}
+	page.Main, err = web.ParseDomain(main)
+	tenant, _ := c.setup.TenantOf(domain)
+	if theirs, ours := c.setup.TenantOf(page.Main); err != nil || !ours || theirs != tenant || page.Main == domain {
+		return nil, web.BadInput("of", "Name another domain of the same organisation as "+domain+".")
+	}
+	return page, nil
+}
+
+func (c *Pages) previewAlias(q *web.Call) (any, error) {
+	page, err := c.findAliasPage(q, q.URL.Query().Get("of"))
+	if err != nil {
+		return nil, err
+	}
+	c.addAddresses(q, page)
+	return page, nil
+}
+
+// addAddresses adds whose stored mail and lists the alias would join, and what would stop counting.
+func (c *Pages) addAddresses(q *web.Call, page *aliasPage) {
+	if page.Ends {
+		return
+	}
+	in := c.site.Adviser().Policy
+	belongings, unchecked := c.held.FindBelongingsAt(q.Context(), page.Domain)
+	for _, address := range slices.Sorted(maps.Keys(belongings)) {
+		row := aliasRow{Address: address, Stored: belongings[address].Stored, Entries: len(belongings[address].Entries)}
+		m, _ := policy.ParseMailbox(address) // mail or records are filed under it
+		if !in.Joins(m, page.Main) {
+			page.Apart = append(page.Apart, row)
+			continue
+		}
+		row.Mailbox = string(in.Person(policy.Mailbox{Local: m.Local, Domain: page.Main}).AppendAddress(nil))
+		page.Joined = append(page.Joined, row)
+	}
+	if unchecked != "" {
+		page.Warnings = append(page.Warnings, unchecked)
+	}
+	file := c.Site.File(page.Domain)
+	entries := slices.Concat(c.setup.Names(page.Domain, settings.Block), file.Block, c.setup.Names(page.Domain, settings.Allow), file.Allow)
+	if len(entries) > 0 {
+		page.Warnings = append(page.Warnings, "The domain "+page.Domain+" has lists of its own ("+web.NameFirst(entries)+
+			"). They will not count for joined addresses, so add what you need to those of "+page.Main+".")
+	}
+}
+
+// changeAlias takes the forms that confirm a preview.
+func (c *Pages) changeAlias(q *web.Call) (any, error) {
+	page, err := c.findAliasPage(q, q.Form("of"))
+	if err != nil {
+		return nil, err
+	}
+	change := settings.Change{Owner: page.Domain, Kind: routing.AliasOf}
+	if !page.Ends {
+		change.Value = page.Main
+	}
+	if err := c.gate.Save(q, []settings.Change{change}); err != nil {
+		page.Wrong = c.log.FailureOf(err)
+		c.addAddresses(q, page)
+		return page, err
+	}
+	page.Saved = c.gate.Saved(q, web.Note{Head: "Saved"})
+	return page, nil
+}

@@ -1,0 +1,143 @@
+package settings
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"sluice/internal/tenant/routing"
+	"sluice/internal/tenant/tenure"
+	"sluice/policy"
+)
+
+// Nothing is moved when a domain becomes an alias. The records of a joined address stay under its name, and are read
+// together with those of its mailbox. So they are its own again when it is no longer joined.
+
+const aliasOfNumber = 59
+
+func checkAliasOf(_, name, value string) (string, string, error) {
+	if value == "" {
+		return "", "", checkNoName(name)
+	}
+	main, err := policy.NormalDomain(value)
+	if err != nil {
+		return "", "", invalid("value", err.Error())
+	}
+	return "", main, checkNoName(name)
+}
+
+// checkPodsJoin returns a *Conflict if changes make an alias domain while a pod runs that would ignore it.
+func (b *Book) checkPodsJoin(ctx context.Context, changes []checked) error {
+	i := slices.IndexFunc(changes, func(c checked) bool { return c.Kind == routing.AliasOf && c.Value != "" })
+	if i < 0 || b.config.Pods == nil {
+		return nil
+	}
+	if old := b.findUnaware(ctx, []byte{aliasDomainFormat}); len(old) > 0 {
+		reason := "Not saved: the version of " + strings.Join(old, ", ") + " does not know alias domains. Finish the upgrade first"
+		return &Conflict{Change: changes[i].index, Reason: reason}
+	}
+	return nil
+}
+
+// HasRole reports whether a record makes an address admin or helpdesk. Policy does not join such an address.
+func (p people) HasRole(m policy.Mailbox) bool {
+	address, now := string(m.AppendAddress(nil)), p.now().UnixMicro()
+	names := func(r record) bool { return string(r.name) == address && r.holds(now) }
+	for _, tenant := range p.TenantsNaming(address) {
+		for _, k := range []*kind{kindOf(Admin), kindOf(Helpdesk)} {
+			if slices.ContainsFunc(recordsFrom(&p.memory, policy.TenantOwner+tenant, k.number).ofKind(k.number), names) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// followMainAddress makes the Tenure of a joined address like that of an alias of its main address. So its earlier mail
+// does not go to a successor, nor to a colleague to whom the main address is lent. Its Mark ends its own sessions, which
+// would show no mail any more.
+func (b *Book) followMainAddress(t *tenure.Tenure, owner string) {
+	in := b.inForce.Load()
+	if in == nil || !in.HasAliasDomains() {
+		return
+	}
+	if main, ok := in.MainAddress(parseMailbox(owner)); ok {
+		t.To = string(main.AppendAddress(nil))
+		t.Lent = max(t.Lent, b.mailboxDeed(t.To).Lent)
+		t.Mark += " joined"
+	}
+}
+
+// isJoinable reports whether a joined address's records of this kind count for its mailbox: its lists, and what was
+// decided about its held mail.
+func (k *kind) isJoinable() bool {
+	return k.name == Allow || k.name == Block || k.name == Release || k.name == Ask || k.name == Delete
+}
+
+// A joinedOwner is an address at an alias domain whose records count for a mailbox.
+type joinedOwner struct {
+	address string
+	since   int64 // earlier records are from the time of an earlier holder of the main address
+}
+
+// listJoined returns the addresses that are joined to a mailbox, or to one of its further addresses that is not lent.
+func (b *Book) listJoined(mailbox policy.Mailbox) (all []joinedOwner) {
+	in := b.inForce.Load()
+	if in == nil || !in.HasAliasDomains() {
+		return nil
+	}
+	for _, main := range append(b.lists.FurtherAddresses(in.TenantOf(mailbox.Domain), mailbox), mailbox) {
+		d := b.mailboxDeed(string(main.AppendAddress(nil)))
+		if d.Lent != 0 && main != mailbox {
+			continue
+		}
+		for _, m := range in.JoinedAddresses(main) {
+			all = append(all, joinedOwner{string(m.AppendAddress(nil)), d.findStart().Since})
+		}
+	}
+	return all
+}
+
+// listJoinedFor is listJoined for any owner, if the records of a kind are joined.
+func (b *Book) listJoinedFor(owner string, k *kind) []joinedOwner {
+	if !k.isJoinable() {
+		return nil
+	}
+	if _, whose, _ := normalOwner(owner); whose != mailboxes {
+		return nil
+	}
+	return b.listJoined(parseMailbox(owner))
+}
+
+// addJoined returns an owner's records of a kind, with those of its joined addresses that have other names.
+func (b *Book) addJoined(own []Record, owner string, k *kind) []Record {
+	all := own
+	for _, j := range b.listJoinedFor(owner, k) {
+		for _, r := range recordsFrom(&b.memory, j.address, k.number).standing(j.address, k.number, b.now().UnixMicro()) {
+			if r.Time.UnixMicro() >= j.since {
+				r.Owner = owner
+				all = append(all, r)
+			}
+		}
+	}
+	if len(all) == len(own) {
+		return own
+	}
+	slices.SortStableFunc(all, func(x, y Record) int { return strings.Compare(x.Name, y.Name) })
+	return slices.CompactFunc(all, func(x, y Record) bool { return x.Name == y.Name })
+}
+
+// spreadRemovals returns the changes, and each removal again for the addresses that are joined to its owner.
+func (b *Book) spreadRemovals(changes []checked) []checked {
+	all := changes
+	for _, c := range changes {
+		if c.Value != "" {
+			continue
+		}
+		for _, j := range b.listJoinedFor(c.Owner, c.kind) {
+			c.Owner = j.address
+			all = append(all, c)
+		}
+	}
+	return all
+}
