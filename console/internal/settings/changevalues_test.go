@@ -37,7 +37,7 @@ func TestChangesInWords(t *testing.T) {
 func TestNoChangeShowsJSON(t *testing.T) {
 	hasText := map[string]bool{
 		routing.TLS: true, settings.Threshold: true, settings.Sensitivity: true, settings.SubjectMark: true, settings.Language: true,
-		settings.Alias: true, settings.Servers: true, settings.Recipients: true, backend.OutageKind: true,
+		settings.Alias: true, settings.Servers: true, settings.Recipients: true, backend.OutageKind: true, routing.AliasOf: true,
 	}
 	var all []change
 	for _, kind := range settings.Kinds() {
