@@ -61,7 +61,7 @@ console:
   operators: [root@grün.test]
   tokens: [{name: root, token: operator-0123456789, role: operator}]
 relay:
-  clients: [{name: own, networks: [127.0.0.0/8]}]
+  clients: [{name: own, networks: [127.0.0.1/32]}] # as one of a network, it would pass for a load balancer after so many sessions
   routes: [{domains: [grün.test, .grün.test], servers: [{address: "$server"}], tls: none}]
   dkim: [{domain: bücher.test, selector: s, key: "$dkim"}]
   encrypt: [{to: pat@grün.test, key: "$pgp"}, {to: secret.grün.test, key: "$pgp"}]
