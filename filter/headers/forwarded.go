@@ -2,10 +2,11 @@ package headers
 
 import (
 	"bytes"
-	"regexp"
+	"slices"
 	"strings"
 
 	"sluice/filter"
+	"sluice/filter/internal/traits"
 	"sluice/filter/sites"
 	"sluice/internal/mail/dnsname"
 )
@@ -74,21 +75,35 @@ func (s *scanner) isForwarded() bool {
 	return target != "" && (target == s.named || hasDomain(s.alias, target) && s.message.mayBeAuthor(target))
 }
 
-// numberInName matches enough digits for a telephone number.
-var numberInName = regexp.MustCompile(`(\d\W*){7}`)
-
 // followBrand tells package traits what the header shows of a message under a brand's name, or from one of its domains.
 func (s *scanner) followBrand() {
 	m, sum := &s.message, s.traits
-	_, hasVia := cutVia(m.author)
-	sum.PassedOn = hasVia || m.isPosted() || s.alias != "" || m.repliesElsewhere()
 	sum.FollowBrand(m.sites)
-	isAnybodys := m.fromIs(sites.Hosting|sites.Cheap) || m.fromIs(sites.Mailbox) && s.alias == ""
-	if isAnybodys || numberInName.Match(m.author) {
+	if !s.mayWriteForBrand() {
 		sum.AddDetour()
+		return
 	}
 	sum.AddText([]byte(string(m.author) + " " + string(m.subject) + " "))
 	if m.repliesElsewhere() && !sameOwner(m.replyTo.Domain, m.from.Domain) {
 		sum.AddText([]byte(m.replyTo.address() + " "))
 	}
+}
+
+// mayWriteForBrand reports whether From may be the brand's own address, or one that passes its mail on. Any other is
+// itself a way to a stranger.
+func (s *scanner) mayWriteForBrand() bool {
+	m := &s.message
+	_, hasVia := cutVia(m.author)
+	switch {
+	case m.fromIs(sites.Hosting | sites.Cheap):
+		return false
+	case m.fromIs(sites.Mailbox):
+		return s.alias != ""
+	}
+	isPassedOn := hasVia || m.isPosted() || s.alias != "" || m.repliesElsewhere() && m.sites.IsBrand(string(m.replyTo.Domain))
+	domain := filter.RegisteredDomain(m.domain)
+	spellsName := slices.ContainsFunc(s.traits.Name, func(word string) bool {
+		return len(word) > 2 && !traits.IsRole(word) && (strings.HasPrefix(domain, word) || len(word) >= leastShared && strings.Contains(domain, word))
+	})
+	return isPassedOn || spellsName || m.sites.IsBrand(m.domain)
 }

@@ -28,10 +28,9 @@ func (s *scanner) addWay(at place, raw []byte, hasHost bool) {
 // judgeWays notes the ways besides links that the text so far has. Call it at the end of each part.
 func (s *scanner) judgeWays() {
 	t := &s.traits
-	t.wording.Break()
-	mayShowMore := s.notes[pictureOnly].state != 0 || t.freePicture || s.full || t.wording.IsCut()
-	if t.wording.HasNumber() || mayShowMore {
+	mayShowMore := s.notes[pictureOnly].state != 0 || t.freePicture || s.full
+	if mayShowMore {
 		t.sum.AddDetour()
 	}
-	t.sum.JudgeAddresses(s.isOwn)
+	t.sum.JudgeText(s.isOwn)
 }

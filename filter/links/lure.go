@@ -120,11 +120,20 @@ func (t *traits) findFalseName(p sums.Proof, bulk bool) ruleSet {
 }
 
 // isCallLure reports whether a text gives a number to call about a large charge or a sign-in at a company that is often
-// imitated. A dealer writes the same, but says who he is, or at least bills openly from a domain of his own.
+// imitated. A dealer writes the same, but says who he is.
 func (t *traits) isCallLure(text *phrases.Reader) bool {
 	cues := text.Cues
+	hasNumber := text.Phone || cues.Has(phrases.Dialable)
 	alarms := cues.Has(phrases.Paid|phrases.Goods|phrases.Hundreds) || cues.Has(phrases.SignIn) || cues.Has(phrases.Trouble|phrases.Account) && t.sum.NameKind != sums.PersonalName
-	mayBeDealer := t.sites.Of(t.from) == 0 && !t.invites && !t.sum.Concealed
-	imitates := cues.Has(phrases.Imitated) || cues.Has(phrases.Resold) && !mayBeDealer || t.sum.NameKind == sums.BrandName
-	return text.HasNumber() && alarms && imitates && text.Points[phrases.Complaint] == 0 && !t.identifiesWriter(text)
+	imitates := cues.Has(phrases.Imitated) || cues.Has(phrases.Resold) && !t.mayBeDealer(text) || t.sum.NameKind == sums.BrandName
+	return hasNumber && alarms && imitates && text.Points[phrases.Complaint] == 0 && !t.identifiesWriter(text)
+}
+
+// mayBeDealer reports whether a bill comes openly from a domain of its own, and expects no protest. Only one that has a
+// postal address may speak of a renewal or a refund.
+func (t *traits) mayBeDealer(text *phrases.Reader) bool {
+	p := &text.Points
+	urging := p[phrases.Callback] - p[phrases.Product] // the product's name counts there too
+	expectsProtest := p[phrases.Denial] > 0 || urging > 1 || urging+p[phrases.Refund] > 0 && !text.Cues.Has(phrases.Street)
+	return t.sites.Of(t.from) == 0 && !t.invites && !t.sum.Concealed && !expectsProtest
 }

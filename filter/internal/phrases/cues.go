@@ -22,6 +22,7 @@ const (
 	Goods                     // what such a company bills for
 	Paid                      // the money is taken without the reader's doing
 	Writer                    // a person speaks of himself, or forwards the text
+	Street                    // a word of a postal address
 	Hundreds                  // a sum with three digits; no phrase has this cue or the next
 	Dialable                  // digits in the groups of a North American telephone number
 )
@@ -29,7 +30,7 @@ const (
 var cueByName = map[string]Cues{
 	"account": Account, "trouble": Trouble, "sign_in": SignIn, "prompt": Prompt, "crypto": Crypto, "holdings": Holdings,
 	"giveaway": Giveaway, "imitated": Imitated, "goods": Goods, "paid": Paid, "writer": Writer, "custody": Custody,
-	"caption": Caption, "unlock": Unlock, "bonus": Bonus, "resold": Resold,
+	"caption": Caption, "unlock": Unlock, "bonus": Bonus, "resold": Resold, "street": Street,
 }
 
 // Has reports whether c has all of some cues.
@@ -48,9 +49,3 @@ func (r *Reader) addNumberCues(w word) {
 		r.Cues |= Hundreds
 	}
 }
-
-// HasNumber reports whether the text gives a number to call.
-func (r *Reader) HasNumber() bool { return r.Phone || r.Cues.Has(Dialable) }
-
-// IsCut reports whether some of the text may not have been read.
-func (r *Reader) IsCut() bool { return r.Length() >= mostWords || r.octets >= mostOctets }

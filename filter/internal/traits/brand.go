@@ -19,7 +19,7 @@ type Belonging uint8
 
 const (
 	NotBrands    Belonging = iota
-	BrandsDomain           // a forwarder passes it on, and all lead to one domain that spells the name; a stranger may have a page there
+	BrandsDomain           // all lead to one domain that spells the name, but a stranger may have a page there, or another way
 	BrandsPages            // all lead to pages that the brand writes, and the reader has no other way to anybody
 )
 
@@ -41,9 +41,14 @@ var homes = func() map[string][]string {
 
 var (
 	// accountPage matches the front page, and those about the reader's account, which may follow a country or a language.
-	accountPage = regexp.MustCompile(`^/$|^(/[a-z]{2}(-[a-z]{2})?)?/(accounts?|activity|billing|css|help|legal|login|music|myaccount|privacy|security|settings|signin|your-account)([/?#]|$)`)
+	accountPage = regexp.MustCompile(`(?i)^/$|^(/[a-z]{2}(-[a-z]{2})?)?/(accounts?|activity|billing|css|dashboard|help|legal|login|music|myaccount|privacy|security|settings|signin|smarthelp|your-account)([/?#]|$)`)
 	// strangersPage matches a link that may lead on, show the words of a search, or name a seller's goods or account.
-	strangersPage = regexp.MustCompile(`(?i)redir|return|search|transfer|/(click|dp|go|out|r|track|url)[/?.]|[?&](continue|next|q|query|u|url)=|[?#].*[.%]`)
+	strangersPage = regexp.MustCompile(`(?i)redir|return|search|transfer|/(click|dp|go|out|r|track|url)[/?.]|[?&](continue|next|q|query|u|url)=|[?#].*(\.|%2[5ef])`)
+	// otherWay matches what may be a number to call or a bank account, a wallet, a name at a messenger, or a code to scan.
+	otherWay = regexp.MustCompile(`(^|[^\w/=#.-])([A-Z]{2})?\p{Nd}([ ().-]{0,2}\p{Nd}){7,}([^\w:/]|$)|` +
+		`\b(bc1|0x|[13])[[:alnum:]]{25,}(\s|\.|$)|(^|\s)@\pL|(?i:\bqr\b|\bscan\b)`)
+	// numericDate matches digits that otherWay would take for a number.
+	numericDate = regexp.MustCompile(`\b(20\d\d-\d\d-\d\d|\d\d?[.-]\d\d?[.-]20\d\d)\b`)
 	// mailDomain matches the domain of a mail address.
 	mailDomain = regexp.MustCompile(`@ ?((?:[\pL\d-]+\.)+\pL{2,})`)
 )
@@ -55,7 +60,7 @@ const longestNotice = 48 << 10
 type notice struct {
 	hosts   []string // as in homes.txt; nil: it is not the brand's
 	reached bool     // a link is no decoy
-	text    []byte   // in which to look for mail addresses
+	text    []byte   // see JudgeText
 }
 
 // FollowBrand begins to follow a message that goes by a brand's name. Call it when Name is set.
@@ -101,9 +106,12 @@ func (s *Sum) AddText(text []byte) {
 	}
 }
 
-// JudgeAddresses notes a detour if the text so far has a mail address that is neither the brand's nor at a registered
-// domain of the reader's.
-func (s *Sum) JudgeAddresses(isReaders func(domain string) bool) {
+// JudgeText notes a detour if the text so far has another way, such as a mail address that is neither the brand's nor at
+// a registered domain of the reader's.
+func (s *Sum) JudgeText(isReaders func(domain string) bool) {
+	if otherWay.Match(numericDate.ReplaceAll(s.notice.text, []byte("date"))) {
+		s.AddDetour()
+	}
 	for _, found := range mailDomain.FindAllSubmatch(s.notice.text, -1) {
 		domain := filter.RegisteredDomain(strings.ToLower(string(found[1])))
 		isBrands := slices.ContainsFunc(s.notice.hosts, func(host string) bool {
@@ -121,7 +129,7 @@ func (s *Sum) WeighLinks(p Proof) Belonging {
 	switch {
 	case s.notice.reached && p.BelievesAuthor():
 		return BrandsPages
-	case s.NameKind != BrandName || !s.PassedOn:
+	case s.NameKind != BrandName:
 		return NotBrands
 	}
 	target := s.OnlyTarget()

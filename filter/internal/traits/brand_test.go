@@ -6,13 +6,19 @@ import (
 )
 
 const (
-	onHold  = "We could not take the payment for your subscription, and your account is on hold. "
+	onHold = "We could not take the payment for your subscription, and your account is on hold. "
+	// second is a domain that has a word of each name, as a company's second one would.
+	second  = "amazon-best-capital-google-microsoft-netflix-paypal.test"
 	inGroup = "List-Id: <billing.group.test>\nList-Post: <https://groups.google.com/a/group.test/post>\n"
 )
 
 // writeNotice returns a notice of a failed payment with a button for each link.
 func writeNotice(name, fields, more string, links ...string) string {
-	message := "From: " + name + " <info@group.test>\nTo: bob@y.test\nSubject: Your plan\n" + fields + page + "<p>" + onHold + "</p>"
+	domain := second
+	if strings.Contains(name, " via ") {
+		domain = "group.test"
+	}
+	message := "From: " + name + " <info@" + domain + ">\nTo: bob@y.test\nSubject: Your plan\n" + fields + page + "<p>" + onHold + "</p>"
 	for _, link := range links {
 		message += `<p><a href="` + link + `">See the details</a></p>`
 	}
@@ -28,15 +34,16 @@ func isExcused(t *testing.T, message string, domains ...string) bool {
 func TestTrueNoticesOfBrands(t *testing.T) {
 	for name, message := range map[string]string{
 		"a second domain":       writeNotice("Capital One", "", "", "https://www.capitalone.com/security", "https://verified.capitalone.com/auth"),
-		"one that is listed":    strings.Replace(writeNotice("Amazon Music", "", "", "https://www.amazon.com/music/settings"), "group.test", "amazonmusic.com", 1),
-		"two of its countries":  writeNotice("PayPal", "", "", "https://www.paypal.com/uk/activity/8f3a", "https://www.paypal.co.uk/"),
+		"one that is listed":    strings.Replace(writeNotice("Amazon Music", "", "", "https://www.amazon.com/music/settings"), second, "amazonmusic.com", 1),
+		"dates and a token":     writeNotice("Netflix", "", "Due 2027-01-02 10:30, or 03.01.2027.", "https://netflix.com/YourAccount?token=a%2Bb"),
+		"two of its countries":  writeNotice("PayPal", "Reply-To: service@paypal.com\n", "", "https://www.paypal.com/uk/activity/8f3a", "https://www.paypal.co.uk/"),
 		"a name that is a word": writeNotice(`"'Zoom' via Billing"`, "Reply-To: billing@zoom.us\n"+inGroup, "", "https://zoom.us/billing"),
 		"a name of two words":   writeNotice(`"'Best Buy' via Billing"`, inGroup, "", "https://bestbuy.com/billing?id=7"),
 		"its and the reader's addresses": writeNotice("Netflix", "", "<p>Sent to bob@y.test</p><p>Write to help@mail.netflix.com.</p>",
 			"https://netflix.com/a", "mailto:help@netflix.com"),
 	} {
-		if !isExcused(t, message, "group.test", "amazonmusic.com") {
-			t.Errorf("%s: %v", name, score(t, message, []string{"group.test"}))
+		if !isExcused(t, message, second, "group.test", "amazonmusic.com") {
+			t.Errorf("%s: %v", name, score(t, message, []string{second, "group.test"}))
 		}
 		if isExcused(t, message) {
 			t.Errorf("%s is excused although nothing authenticates it", name)
@@ -72,10 +79,10 @@ func TestStrangersPagesUnderBrands(t *testing.T) {
 		Zoom https://docs.zoom.us/doc/a
 		Zoom https://zoom.us/j/1`) {
 		name, link, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if message := writeNotice(name, "", "", link); isExcused(t, message, "group.test") {
+		if message := writeNotice(name, "", "", link); isExcused(t, message, second, "group.test") {
 			t.Errorf("%s with %s is excused", name, link)
 		}
-		if message := writeNotice(`"'`+name+`' via Billing"`, inGroup, "", link); isExcused(t, message, "group.test") {
+		if message := writeNotice(`"'`+name+`' via Billing"`, inGroup, "", link); isExcused(t, message, second, "group.test") {
 			t.Errorf("%s with %s is excused in a group", name, link)
 		}
 	}
@@ -87,7 +94,7 @@ func TestDetoursUnderBrands(t *testing.T) {
 		notice := strings.Replace(writeNotice("Best Buy", "", "", own), page, "Content-Type: multipart/mixed; boundary=b\n\n--b\n"+page, 1)
 		return notice + "--b\n" + part + "\n--b--\n"
 	}
-	if !isExcused(t, mixed(plain+"Thank you"), "group.test") {
+	if !isExcused(t, mixed(plain+"Thank you"), second) {
 		t.Error("a notice without a detour is not excused")
 	}
 	for name, message := range map[string]string{
@@ -100,25 +107,32 @@ func TestDetoursUnderBrands(t *testing.T) {
 		"an address":             writeNotice("Best Buy", "", "Write to desk@bestbuy.test", own),
 		"an address for replies": writeNotice("Best Buy", "Reply-To: desk@lure.test\n", "", own),
 		"a number":               writeNotice("Best Buy", "", "Our desk is at (808) 555-0142", own),
+		"a German one":           writeNotice("Best Buy", "", "Rufen Sie uns an: 030 12345678.", own),
+		"a French one":           writeNotice("Best Buy", "", "Appelez le 01.23.45.67.89", own),
+		"a Japanese one":         writeNotice("Best Buy", "", "電話03-1234-5678まで", own),
+		"a bank account":         writeNotice("Best Buy", "", "Pay to DE89 3704 0044 0532 0130 00", own),
+		"a wallet":               writeNotice("Best Buy", "", "Pay to bc1q"+strings.Repeat("a7", 19), own),
+		"a messenger":            writeNotice("Best Buy", "", "Ask @best_desk", own),
+		"a code":                 writeNotice("Best Buy", "", `Scan this: <img src="https://lure.test/a.png">`, own),
+		"an unrelated sender":    strings.Replace(writeNotice("Best Buy", "", "", own), "info@"+second, "info@lure.test", 1),
 		"one after much text":    writeNotice("Best Buy", "", strings.Repeat("and so on ", 300)+"(808) 555-0142", own),
 		"one in a link":          writeNotice("Best Buy", "", "", own, "tel:5550142"),
 		"one in the name":        writeNotice("Best Buy 808 555 0142", "", "", own),
 		"a picture for anybody":  writeNotice("Best Buy", "", `<img src="https://i.imgur.com/a.png">`, own),
 		"a file":                 mixed("Content-Type: application/pdf; name=a.pdf\n\n%PDF-1.4"),
 	} {
-		if isExcused(t, message, "group.test") {
+		if isExcused(t, message, second, "group.test", "lure.test") {
 			t.Errorf("a notice with %s is excused", name)
 		}
 	}
 }
 
-// A group also passes on notices whose links strangers could have made. They are no lure, but have the other points.
-func TestPassedOnNotices(t *testing.T) {
-	const link, number = "https://www.dropbox.com/billing", "Or call (808) 555-0142."
-	for from, isLure := range map[string]bool{`"'Dropbox' via Billing"`: false, "Dropbox": true} {
-		points := score(t, writeNotice(from, "", number, link), []string{"group.test"})
+// A notice whose links a stranger could have made is no lure if they spell the name, but has the other points.
+func TestNoticesAtSharedDomains(t *testing.T) {
+	for link, isLure := range map[string]bool{"https://www.dropbox.com/billing": false, "https://dropbox.test/billing": true} {
+		points := score(t, writeNotice(`"'Dropbox' via Billing"`, inGroup, "Or call (808) 555-0142.", link), []string{second, "group.test"})
 		if points["text.false_name"] > 0 != isLure || points["headers.from_brand"] == 0 {
-			t.Errorf("%s: %v", from, points)
+			t.Errorf("%s: %v", link, points)
 		}
 	}
 }
@@ -131,6 +145,9 @@ func TestDealersReceipts(t *testing.T) {
 	}
 	for _, product := range []string{"Bitdefender GravityZone", "Microsoft Defender for Business", "Malwarebytes", "Webroot", "Avast", "Kaspersky"} {
 		for header, want := range map[string]bool{
+			dealer + plain + "If you did not authorize this, call us. ": true,
+			dealer + plain + "It has been renewed. ":                    true,
+			dealer + plain + "4 High Street. It has been renewed. ":     false,
 			dealer + plain: false,
 			dealer + "Content-Type: text/calendar\n\nDESCRIPTION:":   true,
 			"From: Accounts <accounts@lcs-it.test>\n" + plain:        true,

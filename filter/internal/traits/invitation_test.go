@@ -35,7 +35,7 @@ func TestInvitationInABrandsName(t *testing.T) {
 		{"Google Meet <no-reply@notely.test>", "notely.test", text, "meet.google.com/a tel.meet/a", false},
 		{teams, "other.test", text, join, true},
 		{teams, "notely.test", urgent, join, true},
-		{teams, "notely.test", text, "go.microsoft.com/fwlink", true},
+		{teams, "notely.test", text, "www.microsoft.com/privacy", true},
 		{teams, "notely.test", text, join + "lure.test/a", true},
 		{teams, "notely.test", text, join + "notely.test/a", true},
 		{teams, "notely.test", text, join + "sway.cloud.microsoft/a", true},

@@ -26,7 +26,6 @@ type Sum struct {
 	ClaimsReply bool     // the subject begins with Re:, but no field names an earlier message or a list
 	Name        []string // the words of the name in From, in lower case
 	NameKind    NameKind
-	PassedOn    bool // the header has a sign of a group, a list or a forwarder; set only under a brand's name
 	// Forwarded reports that From is a forwarder's, and that all links lead to the author whom it names. Package headers
 	// sets it when the message has ended; only scanners may use it.
 	Forwarded bool
