@@ -33,20 +33,22 @@ func buildMatcher(l *banlist.List) (*matcher, int) {
 	}
 	m := &matcher{hosts: make(map[string]int, len(l.Entries)), paged: map[string]bool{}, queried: map[string]bool{}}
 	for i, entry := range l.Entries {
-		m.hosts[banlist.DropAddresses(entry)] = i
+		m.hosts[entry] = i
 		if host, isPage := banlist.HostOfPage(entry); isPage {
 			m.paged[host] = true
 			_, rest, _ := strings.Cut(entry, "/")
 			if path, _, hasQuery := strings.Cut(rest, "?"); hasQuery {
 				m.queried[banlist.NamePage(host, path)] = true
+				m.hosts[banlist.MaskAddresses(entry, func(string) bool { return true })] = i
 			}
 		}
 	}
 	return m, linkOctets * (len(m.hosts) + len(m.paged) + len(m.queried))
 }
 
-// findLink returns the index of the entry that bans a link.
-func (m *matcher) findLink(link filter.Link) (entry int, is bool) {
+// findLink returns the index of the entry that bans a link. An address at a recipient's domain matches any in the entry.
+// Other addresses may choose the page, as that of a payee does.
+func (m *matcher) findLink(link filter.Link, isRecipients func(domain string) bool) (entry int, is bool) {
 	find := func(name string) (int, bool) { entry, is := m.hosts[name]; return entry, is }
 	host := strings.TrimRight(link.Host, ".")
 	if entry, is = dnsname.FindNearest(host, find); is || !m.paged[host] {
@@ -57,8 +59,11 @@ func (m *matcher) findLink(link filter.Link) (entry int, is bool) {
 	path, _, _ := strings.Cut(rest, "?")
 	page := banlist.NamePage(host, path)
 	if m.queried[page] { // else the query, which a sender can make long, need not be read
-		if entry, is = find(banlist.DropAddresses(banlist.NamePage(host, rest))); is {
-			return entry, is
+		whole := banlist.NamePage(host, rest)
+		for _, name := range [...]string{whole, banlist.MaskAddresses(whole, isRecipients)} {
+			if entry, is = find(name); is {
+				return entry, is
+			}
 		}
 	}
 	return find(page) // an entry without a query bans the page with any

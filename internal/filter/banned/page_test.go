@@ -8,6 +8,8 @@ import (
 	"sluice/internal/parse/banlist"
 )
 
+func isOurs(domain string) bool { return domain == "y.test" }
+
 func TestPageEntriesBanOnlyTheirPage(t *testing.T) {
 	m, _ := buildMatcher(banlist.NewList(banlist.Link, "tenant", []string{"page:bit.ly/abc", "page:forms.office.com/pages/responsepage.aspx?id=one", "lure.test"}))
 	for link, want := range map[string]bool{
@@ -17,24 +19,25 @@ func TestPageEntriesBanOnlyTheirPage(t *testing.T) {
 		"https://bit.ly/": false, "https://bit.ly/abcd": false, "https://bit.ly/abc/d": false, "https://other.test/abc": false,
 	} {
 		u, _ := url.Parse(link)
-		if _, got := m.findLink(filter.Link{URL: link, Host: u.Hostname()}); got != want {
+		if _, got := m.findLink(filter.Link{URL: link, Host: u.Hostname()}, isOurs); got != want {
 			t.Errorf("%s: %t", link, got)
 		}
 	}
 }
 
-func TestPageEntriesIgnoreAddresses(t *testing.T) {
+func TestPageEntriesIgnoreRecipients(t *testing.T) {
 	m, _ := buildMatcher(banlist.NewList(banlist.Link, "tenant", []string{
-		"page:a.test/start?hl=de", "page:b.test/start?user=ann@y.test&hl=de", "page:c.test/start?ann@y.test", "page:d.test/?data=7%7cann@y.test&n=0",
+		"page:a.test/start?hl=de&user=ann@z.test", "page:b.test/donate?business=thief@lure.test", "page:c.test/start?ann@y.test", "page:d.test/?data=7%7cann@y.test&n=0",
 	}))
 	for link, want := range map[string]bool{
-		"https://a.test/start?hl=de&user=bo%40y.test": true, "https://a.test/start?hl=en&user=bo@y.test": false,
-		"https://b.test/start?user=Bo.Lee+x@z.test&hl=de": true, "https://b.test/start?hl=de": true, "https://b.test/start?user=bo&hl=de": false,
+		"https://a.test/start?hl=de&user=bo%40y.test": true, "https://a.test/start?hl=de&user=O'Neil+x@Y.test": true,
+		"https://a.test/start?hl=en&user=bo@y.test": false, "https://a.test/start?hl=de&user=bo": false,
+		"https://b.test/donate?business=thief@lure.test": true, "https://b.test/donate?business=give@charity.test": false,
 		"https://c.test/start?bo@y.test": true, "https://c.test/start?page=2": false,
 		"https://d.test/?data=7|ann@y.test&n=0": true, "https://d.test/?data=8|bo@y.test&n=0": false,
 	} {
 		u, _ := url.Parse(link)
-		if _, got := m.findLink(filter.Link{URL: link, Host: u.Hostname()}); got != want {
+		if _, got := m.findLink(filter.Link{URL: link, Host: u.Hostname()}, isOurs); got != want {
 			t.Errorf("%s: %t", link, got)
 		}
 	}

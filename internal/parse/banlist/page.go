@@ -3,7 +3,6 @@ package banlist
 import (
 	"encoding/hex"
 	"regexp"
-	"slices"
 	"strings"
 
 	"sluice/internal/parse/byteset"
@@ -63,16 +62,21 @@ func NamePage(host, rest string) string {
 }
 
 // addressField matches a field of a reduced query whose value is a mail address.
-var addressField = regexp.MustCompile(`^([^=]*=)?[\w.+-]+@[\w-]+(\.[\w-]+)+$`)
+var addressField = regexp.MustCompile(`^([^=]*=)?(?:[\w.+-]|%27)+@([\w-]+(?:\.[\w-]+)+)$`)
 
-// DropAddresses returns the entry for a page without the fields of its query that are mail addresses, as these differ for
-// each recipient. The question mark stays, so that the result is not that for the page with any query.
-func DropAddresses(page string) string {
+// MaskAddresses returns the entry for a page with "@" in place of the mail addresses in its query whose domain is chosen.
+func MaskAddresses(page string, isChosen func(domain string) bool) string {
 	path, query, _ := strings.Cut(page, "?")
 	if !strings.Contains(query, "@") {
 		return page
 	}
-	return path + "?" + strings.Join(slices.DeleteFunc(strings.Split(query, "&"), addressField.MatchString), "&")
+	fields := strings.Split(query, "&")
+	for i, field := range fields {
+		if found := addressField.FindStringSubmatch(field); found != nil && isChosen(found[2]) {
+			fields[i] = found[1] + "@"
+		}
+	}
+	return path + "?" + strings.Join(fields, "&")
 }
 
 // reducePage returns a path and its query in lower case, and without what differs between links to one page. Senders choose

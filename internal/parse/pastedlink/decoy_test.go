@@ -53,7 +53,6 @@ func TestPastedLinksAndThoseOfFiles(t *testing.T) {
 		{"https://secure-web.cisco.com/1abc/https%3A%2F%2Flure.test%2Fa", "lure.test", "lure.test"},
 		{safeLink("https://" + bucket + "?n=1&to=ann@y.test"), "page:" + bucket, "page:" + bucket + "?n=1&to=ann@y.test"},
 		{"page:https://bit.ly/a?to=ann%40y.test", "page:bit.ly/a", "page:bit.ly/a?to=ann@y.test"},
-		{"page:https://sites.google.com/view/pay9?hl=de&user=ann%40y.test", "page:sites.google.com/view/pay9?hl=de", "page:sites.google.com/view/pay9?hl=de&user=ann@y.test"},
 		// A stored entry that a program sends back.
 		{"page:bit.ly/a?to=ann@y.test", "page:bit.ly/a?to=ann@y.test", "page:bit.ly/a?to=ann@y.test"},
 		{"page:https://youtube.com/watch?v=1&a@b", "page:youtube.com/watch?v=1&a@b", "page:youtube.com/watch?v=1&a@b"},

@@ -48,12 +48,8 @@ func Read(line string) (Link, error) {
 		return l, err
 	}
 	for one := &l; one != nil; one = one.Inside {
-		switch {
-		case DoubtPage(one.Page) != "" || one.isWrapper():
-		case personal.MatchString(one.Page):
+		if personal.MatchString(one.Page) && DoubtPage(one.Page) == "" && !one.isWrapper() {
 			one.Page, _, _ = strings.Cut(one.Page, "?")
-		default:
-			one.Page = strings.TrimSuffix(banlist.DropAddresses(one.Page), "?")
 		}
 	}
 	return l, err
