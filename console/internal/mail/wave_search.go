@@ -55,7 +55,7 @@ func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPag
 	page.ContainsPath = pathWith("/mail", fields, "next", "", "skip", "", "open", "")
 	isTab := s.base.Verdict != "" || s.base.Shown != nil || s.base.Would != "" || s.base.Shadow
 	switch {
-	case named.IsPlain && q.JSON:
+	case named.IsPlain && q.JSON, s.mayBeAboutMessage(named):
 		return page, nil
 	case len(page.Mail) > 0 && !page.reading.guessed, s.base.Next != "", q.Header.Get(refreshField) != "":
 		return page, nil
@@ -79,8 +79,12 @@ func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPag
 	return page, nil
 }
 
-// bounceSign matches what a bounce has and a warning lacks.
-var bounceSign = regexp.MustCompile(`(?i)mailer-daemon|(final|failed)-recipients?:|undeliver|\b55\d[ -]|\b[45]\d\d[ -]#?[45]\.\d`)
+var (
+	// bounceSign matches what a bounce has and a warning lacks.
+	bounceSign = regexp.MustCompile(`(?i)mailer-daemon|(final|failed)-recipients?:|\b[45]\d\d[ -]#?[45]\.\d\.\d`)
+	// warningWord matches what a warning has whose links are not masked.
+	warningWord = regexp.MustCompile(`(?i)\b(urls?\s*:|iocs?\b|indicator|malicious|malware|phishing\s)`)
+)
 
 // isAboutMessage reports whether a text with links is a bounce, or a question about the mail that page has, and so has
 // them only by the way.
@@ -90,10 +94,14 @@ func (s *search) isAboutMessage(named indicator.List, page *MailPage) bool {
 		return false
 	case page.reading.namesIDs():
 		return len(page.Mail) > 0 || !named.IsWarning
-	case len(s.text.Addresses) == 0:
-		return false
 	}
-	return bounceSign.MatchString(s.typed) || !named.IsWarning && (len(page.Mail) > 0 || s.text.Failed > 0)
+	return len(s.text.Addresses) > 0 && (bounceSign.MatchString(s.typed) || !named.IsWarning && len(page.Mail) > 0)
+}
+
+// mayBeAboutMessage reports whether a text may ask for somebody's mail that has not come. Other people's mail with its
+// links would be taken for that.
+func (s *search) mayBeAboutMessage(named indicator.List) bool {
+	return named.LeftOut != nil && len(s.text.Addresses) > 0 && !named.IsWarning && !warningWord.MatchString(s.typed)
 }
 
 // ListSenders returns the domains in the text of a search for links. A warning writes those of senders in the same way.

@@ -82,9 +82,12 @@ func TestPastedWarningsAndBounces(t *testing.T) {
 	help := signIn(t, s.Proxy, "helpdesk", "school")
 	sum := hashFile("invoice")
 	for text, want := range map[string]string{
-		sum + "  order.dat":                 "bob",
-		"URLs: hxxps://evil[.]test/a":       "bob?",
-		"Do not open https://evil.test/a !": "bob?",
+		sum + "  order.dat":                             "bob",
+		"URLs: hxxps://evil[.]test/a":                   "bob?",
+		"Sender: x@lure.test\nURL: https://evil.test/a": "bob?",
+		"Undelivered parcel, at hxxps://evil[.]test/a. Write to soc@cert.test or call 202-555-0142.":          "bob?",
+		"Your message wasn't delivered to nobody@school.test.\nSee https://evil.test/help":                    "",
+		"Do not open https://evil.test/a !":                                                                   "bob?",
 		"Alert of " + time.Now().Format(time.DateOnly) + "\nevil[.]test\tDomain\nReport it to " + annAtSchool: "bob?",
 	} {
 		help.wantFound("q", text, want)
