@@ -51,6 +51,7 @@ tenants:
     domains: [shop.bücher.test]
     admins: [owner@grün.test]
     helpdesk: [clerk@grün.test]
+    outage_address: it@grün.test
     block: [tenant.test]
     domain_settings: {shop.bücher.test: {block: [domain.test]}}
     mailboxes: {box@shop.bücher.test: {block: [mailbox.test]}}
@@ -110,6 +111,9 @@ var addressKeys = map[string]func(*international){
 	"People.Helpdesk":   func(s *international) { s.wantRole("helper@grün.test", "clerk@grün.test") },
 	"Digest.To": func(s *international) {
 		s.wantAnswer(`"to":"ann@xn--bcher-kva.test"`, "GET", "/api/v1/settings/"+url.PathEscape(s.spell("box@bücher.test")), "")
+	},
+	"Tenant.OutageAddress": func(s *international) {
+		s.wantAnswer(`"outage_address":"it@xn--grn-ioa.test"`, "GET", "/api/v1/settings/tenant:shop", "")
 	},
 	"Console.Sender": func(s *international) {
 		n := len(s.server.Messages())

@@ -113,6 +113,9 @@ var keyExamples = map[string][3]string{
 func eachExample(t *testing.T, visit func(key string, of reflect.Type, write func(value string) string, a, b string)) {
 	smtptest.Unraced(t, "there is one goroutine")
 	eachLevelKey(reflect.TypeFor[config.Level](), "", func(key string, of reflect.Type) {
+		if key == "alias_of" { // no level inherits it, and all but a single domain refuse it
+			return
+		}
 		e, ok := keyExamples[key]
 		if !ok {
 			e, ok = keyExamples[strings.TrimPrefix(key, "outgoing.")]

@@ -7,19 +7,24 @@ import (
 	"sluice/internal/problem/feedback"
 )
 
-// checkOutageAddresses checks the tenants' settings outage_address.
+// checkOutageAddresses checks the tenants' settings outage_address, and makes them canonical.
 func (l *Loaded) checkOutageAddresses() {
 	for i := range l.Tenants {
 		t, path := &l.Tenants[i], fmt.Sprintf("tenants[%d].outage_address", i)
 		if t.OutageAddress == "" {
 			continue
 		}
-		if _, err := mailaddr.Normal(t.OutageAddress); err != nil {
+		address, err := mailaddr.Normal(t.OutageAddress)
+		if err != nil {
 			l.Errorf(path, "%v", err)
-		} else if l.Policy != nil { // nil after other errors
-			if reason := feedback.CheckOutageAddress(l.Policy, t.Name, t.OutageAddress); reason != "" {
-				l.Warnf(path, "%s", reason)
-			}
+			continue
+		}
+		t.OutageAddress = address
+		if l.Policy == nil { // after other errors
+			continue
+		}
+		if reason := feedback.CheckOutageAddress(l.Policy, t.Name, address); reason != "" {
+			l.Warnf(path, "%s", reason)
 		}
 	}
 }

@@ -239,7 +239,7 @@ func TestProvidedKeys(t *testing.T) {
 
 // A new key of a tenant needs a decision: it can be set at run time, or the documentation says why not.
 func TestEveryKeyOfATenantIsProvided(t *testing.T) {
-	otherwise := strings.Fields("name domains brand thresholds subject_mark allow block banned language digest admins helpdesk second_factor recipients ldap oidc domain_settings mailboxes aliases")
+	otherwise := strings.Fields("name domains brand thresholds subject_mark allow block banned language digest admins helpdesk second_factor recipients ldap oidc domain_settings mailboxes aliases alias_of outage_address")
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[config.Tenant]()) {
 		key := f.Tag.Get("key")
 		if _, is := provision.FindKey("tenant:shop", key); !is && !f.Anonymous && !slices.Contains(otherwise, key) {
