@@ -125,6 +125,12 @@ func (s *Snapshot) MainAddress(m Mailbox) (Mailbox, bool) {
 	return m, false
 }
 
+// IsJoined reports whether a recipient's Person is found by way of an alias domain.
+func (s *Snapshot) IsJoined(to Mailbox) bool {
+	_, is := s.findJoined(to)
+	return is
+}
+
 // findJoined is MainAddress for a recipient, who may have a detail, or be an alias of a joined address.
 func (s *Snapshot) findJoined(to Mailbox) (Mailbox, bool) {
 	if !s.hasAliasDomains {

@@ -54,8 +54,8 @@ func (p people) HasRole(m policy.Mailbox) bool {
 }
 
 // followMainAddress makes the Tenure of a joined address like that of an alias of its main address. So its earlier mail
-// does not go to a successor, nor to a colleague to whom the main address is lent. Its Mark ends its own sessions, which
-// would show no mail any more.
+// does not go to a successor, nor to a colleague to whom the main address is lent. Nor does that of a mailbox that was
+// removed: it may have been a namesake's. Its Mark ends its own sessions, which would show no mail any more.
 func (b *Book) followMainAddress(t *tenure.Tenure, owner string) {
 	in := b.inForce.Load()
 	if in == nil || !in.HasAliasDomains() {
@@ -64,6 +64,10 @@ func (b *Book) followMainAddress(t *tenure.Tenure, owner string) {
 	if main, ok := in.MainAddress(parseMailbox(owner)); ok {
 		t.To = string(main.AppendAddress(nil))
 		t.Lent = max(t.Lent, b.mailboxDeed(t.To).Lent)
+		if t.IsRemoved {
+			removal, _ := b.single(owner, deedNumber)
+			t.Lent = max(t.Lent, removal.version.time)
+		}
 		t.Mark += " joined"
 	}
 }
@@ -81,6 +85,7 @@ type joinedOwner struct {
 }
 
 // listJoined returns the addresses that are joined to a mailbox, or to one of its further addresses that is not lent.
+// It leaves out those that were removed from the list of mailboxes.
 func (b *Book) listJoined(mailbox policy.Mailbox) (all []joinedOwner) {
 	in := b.inForce.Load()
 	if in == nil || !in.HasAliasDomains() {
@@ -92,7 +97,9 @@ func (b *Book) listJoined(mailbox policy.Mailbox) (all []joinedOwner) {
 			continue
 		}
 		for _, m := range in.JoinedAddresses(main) {
-			all = append(all, joinedOwner{string(m.AppendAddress(nil)), d.findStart().Since})
+			if address := string(m.AppendAddress(nil)); !b.mailboxDeed(address).Left {
+				all = append(all, joinedOwner{address, d.findStart().Since})
+			}
 		}
 	}
 	return all

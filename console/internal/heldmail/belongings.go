@@ -11,6 +11,8 @@ import (
 	"sluice/internal/tenant/tenure"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
+	"sluice/policy"
+	"sluice/quarantine"
 	"sluice/settings"
 )
 
@@ -21,15 +23,17 @@ const (
 	mostChecked = 1000
 )
 
-// FindBelongings returns what each of some addresses has under its own name, unless that is nothing. It reads no message,
-// and checks no rights. After an error of the vault, the result still has all lists.
+// FindBelongings returns what each of some addresses has under its own name and those that are joined to it, unless that is
+// nothing. It reads no message, and checks no rights. After an error of the vault, the result still has all lists.
 func (c *Pages) FindBelongings(ctx context.Context, addresses []string) (_ map[string]web.Belongings, err error) {
 	ctx, cancel := context.WithTimeout(ctx, countTime)
 	defer cancel()
 	byTenant, stored := map[string][]string{}, map[string]int{}
 	for _, address := range addresses {
-		if tenant, ours := c.setup.TenantOf(address); ours && c.site.TenureOf(address).Lent == 0 { // or its mail is hidden already
-			byTenant[tenant] = append(byTenant[tenant], address)
+		for _, name := range c.listNames(address) {
+			if tenant, ours := c.setup.TenantOf(name); ours && c.site.TenureOf(name).Lent == 0 { // or its mail is hidden already
+				byTenant[tenant] = append(byTenant[tenant], name)
+			}
 		}
 	}
 	for _, some := range byTenant {
@@ -37,10 +41,13 @@ func (c *Pages) FindBelongings(ctx context.Context, addresses []string) (_ map[s
 			err = c.countStored(ctx, some, stored)
 		}
 	}
-	all := map[string]web.Belongings{}
+	atSenders, all := c.countAtSenders(ctx, addresses), map[string]web.Belongings{}
 	for _, address := range addresses {
-		b := web.Belongings{Stored: stored[address]}
-		if c.setup.RecordOwner(address) == address {
+		b := web.Belongings{AtSenders: atSenders[address]}
+		for _, name := range c.listNames(address) {
+			b.Stored += stored[name]
+		}
+		if m, _ := policy.ParseMailbox(address); c.setup.RecordOwner(address) == address || c.site.Adviser().Policy.IsJoined(m) {
 			b.Entries = c.listEntries(address)
 		}
 		if !b.IsEmpty() {
@@ -50,8 +57,41 @@ func (c *Pages) FindBelongings(ctx context.Context, addresses []string) (_ map[s
 	return all, vaultError(err)
 }
 
+// listNames returns an address, and those at alias domains that are joined to it.
+func (c *Pages) listNames(address string) []string {
+	names := []string{address}
+	m, _ := policy.ParseMailbox(address) // it is canonical
+	for _, joined := range c.site.Adviser().Policy.JoinedAddresses(m) {
+		names = append(names, string(joined.AppendAddress(nil)))
+	}
+	return names
+}
+
+// countAtSenders returns how many of the newest held messages of some owners are quarantined at their senders, by mailbox.
+func (c *Pages) countAtSenders(ctx context.Context, owners []string) map[string]int {
+	counts := map[string]int{}
+	for _, h := range c.MailFor(nil).listNewest(ctx, owners) {
+		if !h.IsStored() && h.State != quarantine.Released {
+			counts[h.Rcpt]++
+		}
+	}
+	return counts
+}
+
+// listEntries returns the entries of a mailbox's lists, also those in the configuration file.
 func (c *Pages) listEntries(mailbox string) []settings.Record {
-	return slices.Concat(c.Book.Of(mailbox, settings.Block), c.Book.Of(mailbox, settings.Allow))
+	var all []settings.Record
+	file := c.Site.File(mailbox)
+	for _, list := range []struct {
+		kind  string
+		names []string
+	}{{settings.Block, file.Block}, {settings.Allow, file.Allow}} {
+		all = append(all, c.Book.Of(mailbox, list.kind)...)
+		for _, name := range list.names {
+			all = append(all, settings.Record{Change: settings.Change{Owner: mailbox, Kind: list.kind, Name: name, Value: "yes"}})
+		}
+	}
+	return all
 }
 
 // countStored adds to counts the mail of the present holders of one tenant's addresses. It goes by the entries' names,
@@ -150,9 +190,14 @@ func (c *Pages) handOver(q *web.Call, l web.Loss) error {
 	if l.Stored == 0 {
 		return listsErr
 	}
-	passed, err := c.MailFor(q.Who).pass(q, vaultaccess.Person{Names: c.setup.Tenures(), Address: l.Address, Present: true}, l.To)
-	if err == nil && passed.Left > 0 {
-		err = errSomeLeft
+	for _, name := range c.listNames(l.Address) {
+		passed, err := c.MailFor(q.Who).pass(q, vaultaccess.Person{Names: c.setup.Tenures(), Address: name, Present: true}, l.To)
+		if err == nil && passed.Left > 0 {
+			err = errSomeLeft
+		}
+		if err != nil {
+			return cmp.Or(listsErr, err)
+		}
 	}
-	return cmp.Or(listsErr, err)
+	return listsErr
 }

@@ -21,6 +21,9 @@ func (c *Pages) FindBelongingsAt(ctx context.Context, domain string) (_ map[stri
 			found[owner] = true
 		}
 	}
+	for mailbox := range c.countAtSenders(ctx, []string{domain}) {
+		found[mailbox] = true
+	}
 	isWhole := !c.setup.HasVault() || c.findFiled(ctx, domain, found)
 	addresses := slices.DeleteFunc(slices.Sorted(maps.Keys(found)), func(owner string) bool {
 		return !web.IsMailbox(owner) || policy.DomainOf(owner) != domain

@@ -57,6 +57,15 @@ func (m Mail) List(ctx context.Context, q quarantine.Query) (quarantine.Page, er
 	return page, vaultError(err)
 }
 
+// listNewest returns the first page of what is held for some owners, as far as it can be read. It checks no rights.
+func (m Mail) listNewest(ctx context.Context, owners []string) []quarantine.Held {
+	if len(owners) == 0 {
+		return nil
+	}
+	page, _ := m.c.desk().ListPage(ctx, quarantine.Query{Owners: owners, Limit: web.MaxRows}) // counting stored mail tells of a failure
+	return page.Held
+}
+
 // Get returns one message that is held for an address.
 func (m Mail) Get(ctx context.Context, address, id string) (quarantine.Held, error) {
 	return m.getFrom(ctx, HeldShelf, address, id)

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"sluice/console/internal/web"
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 	"sluice/policy"
@@ -243,6 +244,9 @@ func (c *Pages) makeSignInLink(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, web.BadInput("for", "This is not a mail address.")
 	}
+	if c.isJoined(in.For) && c.rights.PersonAt(address).Highest() > web.User {
+		return nil, web.BadInput("for", "This address is joined to "+address+", but does not have its role. Ask for a link for that address.")
+	}
 	record := settings.Change{Owner: address, Kind: settings.SignIn, Name: address, Value: "yes"}
 	if _, ours := c.setup.TenantOf(address); !ours {
 		if c.rights.PersonAt(address).Highest() <= web.User {
@@ -258,4 +262,11 @@ func (c *Pages) makeSignInLink(q *web.Call) (any, error) {
 		pass.Way = web.ByHost
 	}
 	return signInLink{c.sessions.MakeLink(pass), c.setup.Now().Add(web.SignInLife).Truncate(time.Second)}, nil
+}
+
+// isJoined reports whether an address stands for its mailbox only because of an alias domain.
+func (c *Pages) isJoined(text string) bool {
+	address, _ := mailaddr.Normal(text) // the caller has checked it
+	m, _ := policy.ParseMailbox(address)
+	return c.site.Adviser().Policy.IsJoined(m)
 }

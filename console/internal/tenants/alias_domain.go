@@ -77,6 +77,9 @@ func (c *Pages) findAliasPage(q *web.Call, main string) (*aliasPage, error) {
 	if theirs, ours := c.setup.TenantOf(page.Main); err != nil || !ours || theirs != tenant || page.Main == domain {
 		return nil, web.BadInput("of", "Name another domain of the same organisation as "+domain+".")
 	}
+	if next := c.site.Adviser().Policy.MainDomain(page.Main); next != "" && next != domain { // saving names a circle
+		return nil, web.BadInput("of", "The domain "+page.Main+" is an alias itself. Name its main domain, "+next+".")
+	}
 	return page, nil
 }
 
@@ -97,9 +100,10 @@ func (c *Pages) addAddresses(q *web.Call, page *aliasPage) {
 	in := c.site.Adviser().Policy
 	belongings, unchecked := c.held.FindBelongingsAt(q.Context(), page.Domain)
 	for _, address := range slices.Sorted(maps.Keys(belongings)) {
-		row := aliasRow{Address: address, Stored: belongings[address].Stored, Entries: len(belongings[address].Entries)}
+		b := belongings[address]
+		row := aliasRow{Address: address, Stored: b.Stored + b.AtSenders, Entries: len(b.Entries)}
 		m, _ := policy.ParseMailbox(address) // mail or records are filed under it
-		if !in.Joins(m, page.Main) {
+		if !in.Joins(m, page.Main) || c.site.TenureOf(address).IsRemoved {
 			page.Apart = append(page.Apart, row)
 			continue
 		}

@@ -23,7 +23,7 @@ func (c *Pages) findLosses(q *web.Call, plan *mailboxes.Plan) web.Losses {
 	for i, l := range losses.All {
 		keepsMail, keepsLists := keeps(l.Address)
 		if keepsMail {
-			losses.All[i].Stored = 0
+			losses.All[i].Stored, losses.All[i].AtSenders = 0, 0
 		}
 		if keepsLists {
 			losses.All[i].Entries = nil

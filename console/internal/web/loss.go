@@ -11,12 +11,13 @@ import (
 
 // Belongings are what an address has under its own name.
 type Belongings struct {
-	Stored  int               // quarantined messages, copies and spooled mail in the vault
-	Entries []settings.Record // of its allow and block lists
+	Stored    int               // quarantined messages, copies and spooled mail in the vault
+	AtSenders int               // messages that are quarantined at their senders
+	Entries   []settings.Record // of its allow and block lists
 }
 
 // IsEmpty reports whether there is neither mail nor an entry.
-func (b Belongings) IsEmpty() bool { return b.Stored == 0 && len(b.Entries) == 0 }
+func (b Belongings) IsEmpty() bool { return b.Stored+b.AtSenders == 0 && len(b.Entries) == 0 }
 
 // A Loss is a change of where an address leads, with the Belongings that it takes out of their owner's reach.
 type Loss struct {
@@ -31,6 +32,9 @@ func (l Loss) String() string {
 	var parts []string
 	if l.Stored > 0 {
 		parts = append(parts, "stored mail ("+CountMessages(l.Stored)+")")
+	}
+	if l.AtSenders > 0 {
+		parts = append(parts, "mail that is quarantined at its senders ("+CountMessages(l.AtSenders)+")")
 	}
 	var entries []string
 	for _, r := range l.Entries {
@@ -48,6 +52,9 @@ func (l Loss) String() string {
 	}
 	if l.Stored > 0 {
 		text += " While it leads to " + l.To + ", only admins see that mail, unless they pass it on."
+	}
+	if l.AtSenders > 0 {
+		text += " Mail at its senders leaves the quarantine until they try again."
 	}
 	if entries != nil {
 		text += " Only the lists of " + l.To + " count for an address that leads there."

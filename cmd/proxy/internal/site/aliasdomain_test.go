@@ -110,6 +110,45 @@ func TestAliasDomainGivesSuccessorsNothing(t *testing.T) {
 	})
 }
 
+func TestAliasDomainGivesNamesakesNothing(t *testing.T) {
+	withTwoAddresses(t, func(l *life, it string) {
+		l.must(it, "POST "+listOfX+` {"add": ["kim@a.test", "kim@b.test"]}`, nil)
+		l.must(it, joinDomains, nil)
+		l.must(it, "POST "+listOfX+` {"remove": ["kim@b.test"]}`, nil)
+		l.give(vault.Held, kim2, "third")
+		l.wantList(l.anyPod().signIn(kim), "/quarantine", "first third")
+		l.wantBlocked(kim, "")
+	})
+	withTwoAddresses(t, func(l *life, it string) {
+		l.must(operatorToken, `PATCH /settings/tenant:x {"helpdesk": ["kim@a.test"]}`, nil)
+		l.must(it, joinDomains, nil)
+		for _, address := range []string{kim2, "kim+shop@b.test"} {
+			l.want(400, operatorToken, `POST /sign-in-links {"for": "`+address+`"}`)
+		}
+	})
+}
+
+func TestListsOfJoinedAddressesAreNotLostInSilence(t *testing.T) {
+	withTwoAddresses(t, func(l *life, it string) {
+		l.must(it, joinDomains, nil)
+		export, err := l.anyPod().Export("", l.anyPod().console.At)
+		if err != nil || strings.Contains(export, kim2) || !strings.Contains(export, "pest.test") {
+			t.Errorf("the file would separate the addresses, or lack a block: %v\n%s", err, export)
+		}
+	})
+	for alias, want := range map[string]string{
+		`"kim@b.test": "kim@a.test"`: "block pest.test", `"kim@a.test": "ann@a.test"`: "stored mail (3 messages)",
+	} {
+		withTwoAddresses(t, func(l *life, it string) {
+			l.must(it, joinDomains, nil)
+			var answer struct{ Warnings []string }
+			if l.must(it, `PATCH /settings/tenant:x {"aliases": {`+alias+`}}`, &answer); !strings.Contains(strings.Join(answer.Warnings, " "), want) {
+				t.Errorf("%s: %q", alias, answer.Warnings)
+			}
+		})
+	}
+}
+
 func TestPageSaysWhatAnAliasDomainJoins(t *testing.T) {
 	const path = "/domains/b.test/alias"
 	withTwoAddresses(t, func(l *life, it string) {

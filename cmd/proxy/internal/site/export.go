@@ -110,6 +110,7 @@ func (s *Site) Export(tenant string, at func(owner string) console.Values) (stri
 			changed[r.Owner][kind] = append(changed[r.Owner][kind], r)
 		}
 	}
+	s.moveJoined(changed)
 	depth := func(owner string) int { return len(policy.Levels(owner, "any")) } // as policy lays them
 	for _, owner := range slices.SortedFunc(maps.Keys(changed), func(a, b string) int { return cmp.Or(depth(a)-depth(b), cmp.Compare(a, b)) }) {
 		name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
@@ -123,6 +124,25 @@ func (s *Site) Export(tenant string, at func(owner string) console.Values) (stri
 		}
 	}
 	return e.text()
+}
+
+// moveJoined gives the lists of addresses at alias domains to their mailboxes. An entry in the file would separate them.
+func (s *Site) moveJoined(changed map[string]map[string][]settings.Record) {
+	for _, owner := range slices.Collect(maps.Keys(changed)) {
+		if m, err := policy.ParseMailbox(owner); err != nil || !s.Policy().IsJoined(m) {
+			continue
+		}
+		delete(changed, owner)
+		mailbox := s.Mailbox(owner)
+		for _, kind := range []string{settings.Allow, settings.Block} {
+			if all := s.book.Of(mailbox, kind); len(all) > 0 {
+				if changed[mailbox] == nil {
+					changed[mailbox] = map[string][]settings.Record{}
+				}
+				changed[mailbox][kind] = all
+			}
+		}
+	}
 }
 
 // readFile sets file and aliases.

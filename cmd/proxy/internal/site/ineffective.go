@@ -75,6 +75,9 @@ func (s *Site) ListIneffective(owner string, withFile bool) (all []string) {
 	if len(written) > 0 {
 		all = append(all, "In the configuration file, these values are overridden or may not do what was meant: "+strings.Join(written, ", ")+". Status says why.")
 	}
+	if main := state.Setup.Policy.MainDomain(owner); main != "" {
+		all = append(all, "As an alias of "+main+", this domain has that one's settings, lists and groups. Its own count only for addresses that are not joined.")
+	}
 	return append(all, s.warnOfOutageAddress(owner)...)
 }
 
