@@ -67,7 +67,8 @@ func (c *vaultExportCommand) Run(a *app) error {
 		return fmt.Errorf("it is not known who has had the name %q: %w", tenant, err)
 	case err != nil:
 		fmt.Fprintf(a.stderr, "All mail under these addresses is exported, whoever had them, and none under addresses that the file lacks: %v.\n", err)
-		mail = &vaultaccess.Selection{Shelves: v, Scope: vault.OfMailbox(tenant, addresses...), Judge: func(vault.Entry) (bool, string) { return true, "" }}
+		scope := vault.OfMailbox(tenant, addresses...)
+		mail = &vaultaccess.Selection{Shelves: v, Scope: scope, Sure: &scope}
 	case len(c.Rcpt) == 0:
 		holder, err := tenure.ChooseHolder(tenant, c.Holder, r.Names.Ledger.ListHolders(tenant))
 		if err != nil {
@@ -109,14 +110,15 @@ func (c *vaultExportCommand) printLeftOut(a *app, mail *vaultaccess.Selection) e
 	for _, why := range slices.Sorted(maps.Keys(mail.LeftOut)) {
 		fmt.Fprintf(a.stderr, "Left out: %d %s.\n", mail.LeftOut[why], why)
 	}
+	listed := vaultaccess.Selection{Shelves: mail.Shelves, Scope: mail.Scope, Sure: &mail.Scope} // each card would cost a request
 	for _, shelf := range []vault.Shelf{vault.Copy, vault.Held, vault.Waiting} {
 		if string(shelf) == c.Shelf {
 			continue
 		}
-		if n, err := mail.Count(a.ctx, shelf); err != nil {
+		if n, err := listed.Count(a.ctx, shelf); err != nil {
 			return fmt.Errorf("count what --shelf %s has: %w", shelf, err)
 		} else if n > 0 {
-			fmt.Fprintf(a.stderr, "Left out: %d %s, which --shelf %s exports.\n", n, shelfWords[shelf], shelf)
+			fmt.Fprintf(a.stderr, "Left out: up to %d %s, which --shelf %s exports.\n", n, shelfWords[shelf], shelf)
 		}
 	}
 	fmt.Fprintln(a.stderr, "No export has the history, lists and settings, or mail that has expired or whose key is missing from vault.key.")
@@ -125,17 +127,15 @@ func (c *vaultExportCommand) printLeftOut(a *app, mail *vaultaccess.Selection) e
 
 var shelfWords = map[vault.Shelf]string{vault.Copy: "among the copies", vault.Held: "in the quarantine", vault.Waiting: "in the spool"}
 
-// findOwners returns the recipients and their mailboxes. An address that was lent to a colleague in the console stands
-// only for its own mail, or the export of somebody who has left would have the colleague's.
+// findOwners returns the recipients and their mailboxes. An address that only the console leads to a mailbox stands
+// for its own mail, or the export of somebody who has left could have a colleague's.
 func (c *vaultExportCommand) findOwners(a *app, file *policy.Snapshot, names tenure.Names) (owners []string) {
 	for _, address := range c.Rcpt {
 		address = mailaddr.Fold(address)
 		inFile, mailbox := vaultmail.Names{Policy: file}.Mailbox(address), names.Mailbox(address)
 		owners = append(owners, address, inFile)
-		if mailbox != inFile && names.TenureOf(inFile).Lent != 0 {
+		if mailbox != inFile {
 			fmt.Fprintf(a.stderr, "Left out, unless --rcpt names it too: the mail of %s, to which %s leads now.\n", mailbox, address)
-		} else {
-			owners = append(owners, mailbox)
 		}
 	}
 	return owners
@@ -145,8 +145,9 @@ func (c *vaultExportCommand) findOwners(a *app, file *policy.Snapshot, names ten
 // returns the mail under that name and the addresses of the file instead, and counts the rest as left out.
 func (c *vaultExportCommand) selectMailboxes(v *vault.Vault, names tenure.Names, owners []string, tenant string, inFile []string) *vaultaccess.Selection {
 	var tenants []string
+	var sure *vault.Scope
 	if c.Tenant != nil {
-		tenants = append(tenants, tenant)
+		tenants, sure = append(tenants, tenant), new(vault.OfMailbox(tenant, inFile...))
 	}
 	addresses := slices.Clone(inFile)
 	for old := range tenure.ListGivenUp(names, inFile) {
@@ -169,14 +170,12 @@ func (c *vaultExportCommand) selectMailboxes(v *vault.Vault, names tenure.Names,
 		switch {
 		case c.Tenant == nil:
 			return isTheirs(&e.Card), "of others who have had these addresses, which --rcpt with --tenant exports"
-		case v.Covers(vault.OfMailbox(tenant, inFile...), e.ID):
-			return true, ""
 		case isTheirs(&e.Card):
 			return false, "under another address of the mailbox or another tenant's name, which --rcpt without --tenant exports"
 		}
 		return false, ""
 	}
-	return &vaultaccess.Selection{Shelves: v, Scope: vault.OfMailboxes(tenants, addresses), Judge: judge}
+	return &vaultaccess.Selection{Shelves: v, Scope: vault.OfMailboxes(tenants, addresses), Sure: sure, Judge: judge}
 }
 
 // findMailbox returns where the mail of the recipients may be filed. An address may have been a mailbox of its own

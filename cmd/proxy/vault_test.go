@@ -60,7 +60,7 @@ tenants: [{name: clinic, domains: [y.test], seal_to: [`+owner.Recipient().String
 	wantCommand(t, export+"ann@y.test --tenant former", exitDone, "copy of former", "exported: 1")
 	wantCommand(t, export+"bea@y.test --rcpt ann@y.test --shelf held", exitDone, "held of clinic", "exported: 1")
 	wantCommand(t, export+"bea@y.test", exitDone, "", `The tenant was "clinic"`)
-	wantCommand(t, export+"ann@y.test --unopened", exitDone, "vault/1/copy/", "exported: 1\nLeft out: 1 in the quarantine, which --shelf held exports.")
+	wantCommand(t, export+"ann@y.test --unopened", exitDone, "vault/1/copy/", "exported: 1\nLeft out: up to 1 in the quarantine, which --shelf held exports.")
 	wantCommand(t, export+"ann@y.test --unopened --key "+ownerFile, exitUsage, "", "takes neither --key")
 	whole := "vault export --config " + source.File
 	wantCommand(t, whole+" --tenant clinic --key "+ownerFile, exitDone, "copy of clinic", "exported: 1\n")

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/problem"
 	"sluice/policy"
 )
@@ -134,8 +135,19 @@ func CheckOutageAddress(in *policy.Snapshot, tenant, address string) string {
 	switch route := in.Route(to.Domain); {
 	case route == nil && in.RelayRoute("", to.Domain) == nil:
 		return fmt.Sprintf("no route takes mail for %s, so %s gets no notice of an outage; the operator has to set up outgoing mail", to.Domain, address)
-	case route != nil && slices.Contains(problem.ListRoutes(in, tenant), problem.NameRoute(in, route)):
+	case route != nil && sharesServers(in, tenant, route):
 		return fmt.Sprintf("mail for %s goes to the tenant's own servers, so no notice arrives while they are down; name an address elsewhere", address)
 	}
 	return ""
+}
+
+// sharesServers reports whether a route is one of a tenant's, or has no server besides those of one.
+func sharesServers(in *policy.Snapshot, tenant string, route *policy.Route) bool {
+	return slices.ContainsFunc(in.DomainsOf(tenant), func(domain string) bool {
+		own := in.Route(dnsname.InPattern(domain))
+		isElsewhere := func(s policy.Server) bool {
+			return !slices.ContainsFunc(own.Servers, func(o policy.Server) bool { return o.Address == s.Address })
+		}
+		return own == route || own != nil && len(route.Servers) > 0 && !slices.ContainsFunc(route.Servers, isElsewhere)
+	})
 }

@@ -17,7 +17,9 @@ import (
 type Selection struct {
 	Shelves *vault.Vault
 	Scope   vault.Scope
-	// Judge reports whether an entry of Scope is selected. If not, why says what it is, unless nobody would miss it.
+	// Sure has those entries of Scope that are selected without a look at their cards. Nil: none.
+	Sure *vault.Scope
+	// Judge reports whether another entry of Scope is selected. If not, why says what it is, unless nobody would miss it.
 	// The entry has no card if that does not open.
 	Judge func(vault.Entry) (isSelected bool, why string)
 	// LeftOut counts the entries that were not selected, by their reason.
@@ -66,11 +68,12 @@ func CheckName(ctx context.Context, name string, h tenure.Holder, mail *Selectio
 var ErrNoTenant = errors.New("no tenant has had the name")
 
 // isTenants reports whether mail is a tenant's. Mail that a present tenant sees is that tenant's, whoever it was stored
-// for. address is empty if it is not known.
+// for. But the main organisation sees that of a deleted tenant merely because a route is left. address is empty if it is not known.
 func isTenants(n tenure.Names, name string, h tenure.Holder, address string, f tenure.Filing) bool {
 	if address != "" {
-		if mailbox, standing := tenure.Place(n, address, f); standing != tenure.Stray {
-			tenant, _ := n.TenantOf(policy.DomainOf(mailbox))
+		mailbox, standing := tenure.Place(n, address, f)
+		tenant, _ := n.TenantOf(policy.DomainOf(mailbox))
+		if isLeftOver := tenant == "" && h.Name == ""; standing != tenure.Stray && !isLeftOver {
 			return h.IsLast && tenant == name
 		}
 	}
@@ -79,6 +82,9 @@ func isTenants(n tenure.Names, name string, h tenure.Holder, address string, f t
 
 // has reads the card of a listed entry, and reports whether it is selected.
 func (s *Selection) has(ctx context.Context, listed vault.Entry) (bool, error) {
+	if s.Sure != nil && s.Shelves.Covers(*s.Sure, listed.ID) {
+		return true, nil
+	}
 	e, err := s.Shelves.Load(ctx, listed)
 	switch {
 	case errors.Is(err, vault.ErrNone):

@@ -87,3 +87,14 @@ func TestErasingATenantTakesWhatItsDomainsCameWith(t *testing.T) {
 		l.wantStored("stays")
 	})
 }
+
+func TestErasingATenantWhoseRouteIsLeft(t *testing.T) {
+	inSchool(t, func(l *life, x *customer) {
+		l.give(vault.Copy, "ann@a.test", "the tenant's")
+		x.name = ""
+		l.loadFile()
+		l.give(vault.Copy, "ann@a.test", "later")
+		l.want(200, operatorToken, "DELETE /vault/tenants/x")
+		l.wantStored("later")
+	})
+}
