@@ -81,9 +81,9 @@ func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPag
 
 var (
 	// bounceSign matches what a bounce has and a warning lacks.
-	bounceSign = regexp.MustCompile(`(?i)mailer-daemon|(final|failed)-recipients?:|\b[45]\d\d[ -]#?[45]\.\d\.\d`)
+	bounceSign = regexp.MustCompile(`(?i)mailer-daemon|(final|failed)-recipients?:|address\(es\) failed|:\s+5[0-5]\d[ -]|\b[45]\d\d[ -]#?[45]\.\d\.\d`)
 	// warningWord matches what a warning has whose links are not masked.
-	warningWord = regexp.MustCompile(`(?i)\b(urls?\s*:|iocs?\b|indicator|malicious|malware|phishing\s)`)
+	warningWord = regexp.MustCompile(`(?i)\b(urls?\s*:|iocs?\b|indicator|malicious|malware|phishing[\s:])`)
 )
 
 // isAboutMessage reports whether a text with links is a bounce, or a question about the mail that page has, and so has
@@ -95,13 +95,15 @@ func (s *search) isAboutMessage(named indicator.List, page *MailPage) bool {
 	case page.reading.namesIDs():
 		return len(page.Mail) > 0 || !named.IsWarning
 	}
-	return len(s.text.Addresses) > 0 && (bounceSign.MatchString(s.typed) || !named.IsWarning && len(page.Mail) > 0)
+	isAnswered := len(page.Mail) > 0 && (s.text.Failed > 0 || !named.IsWarning)
+	return len(s.text.Addresses) > 0 && (isAnswered || bounceSign.MatchString(s.typed))
 }
 
 // mayBeAboutMessage reports whether a text may ask for somebody's mail that has not come. Other people's mail with its
 // links would be taken for that.
 func (s *search) mayBeAboutMessage(named indicator.List) bool {
-	return named.LeftOut != nil && len(s.text.Addresses) > 0 && !named.IsWarning && !warningWord.MatchString(s.typed)
+	warns := named.IsWarning || s.text.Failed == 0 && warningWord.MatchString(s.typed)
+	return named.LeftOut != nil && len(s.text.Addresses) > 0 && !warns
 }
 
 // ListSenders returns the domains in the text of a search for links. A warning writes those of senders in the same way.

@@ -95,8 +95,8 @@ func TestPastedWarningsAndBounces(t *testing.T) {
 	help.see("GET /mail?q="+url.QueryEscape("Phishing <b> at hxxps://evil[.]test/a"), "Searched for links to evil.test.", "These words were left out: “Phishing b at”.")
 
 	// A bounce has links too, and may return a warning.
-	for _, link := range []string{"https://evil.test/help", "hxxps://evil[.]test " + sum} {
-		bounce := "Your message was not delivered.\n<%s>: 550 5.1.1 No such user. See " + link
+	for _, link := range []string{"https://evil.test/help", "https://evil.test/help about malware", "hxxps://evil[.]test " + sum} {
+		bounce := "Your message was not delivered.\n<%s>: 550 No such user. See " + link
 		found := string(help.want(200, "GET /mail?q="+url.QueryEscape(fmt.Sprintf(bounce, annAtSchool))))
 		if !strings.Contains(found, bounced) || strings.Contains(found, "contains") {
 			t.Errorf("the bounce with %s finds %s", link, found)
