@@ -1,12 +1,15 @@
 package banned
 
 import (
+	"slices"
 	"strings"
 
 	"sluice/filter"
 	"sluice/internal/filter/leak"
 	"sluice/internal/mail/dnsname"
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/banlist"
+	"sluice/policy"
 )
 
 // A matcher finds the entries of one list. Matchers are kept by the sum of their list, so a change builds only the
@@ -39,16 +42,15 @@ func buildMatcher(l *banlist.List) (*matcher, int) {
 			_, rest, _ := strings.Cut(entry, "/")
 			if path, _, hasQuery := strings.Cut(rest, "?"); hasQuery {
 				m.queried[banlist.NamePage(host, path)] = true
-				m.hosts[banlist.MaskAddresses(entry, func(string) bool { return true })] = i
+				m.hosts[banlist.MaskAddresses(entry, maskWhole)], m.hosts[banlist.MaskAddresses(entry, maskLocalPart)] = i, i
 			}
 		}
 	}
 	return m, linkOctets * (len(m.hosts) + len(m.paged) + len(m.queried))
 }
 
-// findLink returns the index of the entry that bans a link. An address at a recipient's domain matches any in the entry.
-// Other addresses may choose the page, as that of a payee does.
-func (m *matcher) findLink(link filter.Link, isRecipients func(domain string) bool) (entry int, is bool) {
+// findLink returns the index of the entry that bans a link.
+func (m *matcher) findLink(link filter.Link, to []filter.Recipient) (entry int, is bool) {
 	find := func(name string) (int, bool) { entry, is := m.hosts[name]; return entry, is }
 	host := strings.TrimRight(link.Host, ".")
 	if entry, is = dnsname.FindNearest(host, find); is || !m.paged[host] {
@@ -59,12 +61,32 @@ func (m *matcher) findLink(link filter.Link, isRecipients func(domain string) bo
 	path, _, _ := strings.Cut(rest, "?")
 	page := banlist.NamePage(host, path)
 	if m.queried[page] { // else the query, which a sender can make long, need not be read
-		whole := banlist.NamePage(host, rest)
-		for _, name := range [...]string{whole, banlist.MaskAddresses(whole, isRecipients)} {
+		for _, name := range listNames(banlist.NamePage(host, rest), to) {
 			if entry, is = find(name); is {
 				return entry, is
 			}
 		}
 	}
 	return find(page) // an entry without a query bans the page with any
+}
+
+func maskWhole(string) string             { return "@" }
+func maskLocalPart(address string) string { return "@" + policy.DomainOf(address) }
+
+// listNames returns the names under which an entry for a page may be filed. A recipient's address matches any in the
+// entry, and a colleague's matches those at their domain. Other addresses may choose the page, as that of a payee does.
+func listNames(page string, to []filter.Recipient) [3]string {
+	// maskIf masks the addresses that have something in common with a recipient's.
+	maskIf := func(part, mask func(address string) string) string {
+		return banlist.MaskAddresses(page, func(address string) string {
+			isShared := func(r filter.Recipient) bool {
+				return part(mailaddr.Fold(r.To.Local()+"@"+r.To.Domain())) == part(address)
+			}
+			if slices.ContainsFunc(to, isShared) {
+				return mask(address)
+			}
+			return address
+		})
+	}
+	return [3]string{page, maskIf(strings.ToLower, maskWhole), maskIf(policy.DomainOf, maskLocalPart)}
 }

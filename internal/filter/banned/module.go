@@ -14,7 +14,6 @@ import (
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/leak"
 	"sluice/internal/filter/prepared"
-	"sluice/internal/mail/dnsname"
 	"sluice/internal/parse/banlist"
 	"sluice/policy"
 )
@@ -94,10 +93,6 @@ func (*scanner) IsReady() bool                { return true }
 func (*scanner) Finish(context.Context) error { return nil }
 func (*scanner) Close()                       {}
 
-func (s *scanner) isRecipients(domain string) bool {
-	return slices.ContainsFunc(s.to, func(r filter.Recipient) bool { return dnsname.Fold(r.To.Domain()) == domain })
-}
-
 func (s *scanner) noteWord(words *leak.WordList, entry int, p *filter.Part) {
 	i := slices.IndexFunc(s.lists, func(l sought) bool { return l.words == words })
 	s.publish(&s.lists[i], entry, p.Path)
@@ -106,7 +101,7 @@ func (s *scanner) noteWord(words *leak.WordList, entry int, p *filter.Part) {
 func (s *scanner) checkLink(link filter.Link) {
 	for i := range s.lists {
 		l := &s.lists[i]
-		if entry, is := l.findLink(link, s.isRecipients); is {
+		if entry, is := l.findLink(link, s.to); is {
 			s.publish(l, entry, "")
 		}
 	}

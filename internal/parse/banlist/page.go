@@ -62,18 +62,18 @@ func NamePage(host, rest string) string {
 }
 
 // addressField matches a field of a reduced query whose value is a mail address.
-var addressField = regexp.MustCompile(`^([^=]*=)?(?:[\w.+-]|%27)+@([\w-]+(?:\.[\w-]+)+)$`)
+var addressField = regexp.MustCompile(`^([^=]*=)?((?:[\w.+-]|%27)+@[\w-]+(?:\.[\w-]+)+)$`)
 
-// MaskAddresses returns the entry for a page with "@" in place of the mail addresses in its query whose domain is chosen.
-func MaskAddresses(page string, isChosen func(domain string) bool) string {
+// MaskAddresses returns the entry for a page with what mask returns for each mail address in its query.
+func MaskAddresses(page string, mask func(address string) string) string {
 	path, query, _ := strings.Cut(page, "?")
 	if !strings.Contains(query, "@") {
 		return page
 	}
 	fields := strings.Split(query, "&")
 	for i, field := range fields {
-		if found := addressField.FindStringSubmatch(field); found != nil && isChosen(found[2]) {
-			fields[i] = found[1] + "@"
+		if found := addressField.FindStringSubmatch(field); found != nil {
+			fields[i] = found[1] + mask(found[2])
 		}
 	}
 	return path + "?" + strings.Join(fields, "&")
