@@ -93,14 +93,13 @@ func (s *scanner) followBrand() {
 // itself a way to a stranger.
 func (s *scanner) mayWriteForBrand() bool {
 	m := &s.message
-	_, hasVia := cutVia(m.author)
 	switch {
 	case m.fromIs(sites.Hosting | sites.Cheap):
 		return false
 	case m.fromIs(sites.Mailbox):
 		return s.alias != ""
 	}
-	isPassedOn := hasVia || m.isPosted() || s.alias != "" || m.repliesElsewhere() && m.sites.IsBrand(string(m.replyTo.Domain))
+	isPassedOn := m.isPosted() || s.alias != "" || m.repliesElsewhere() && m.sites.IsBrand(string(m.replyTo.Domain))
 	domain := filter.RegisteredDomain(m.domain)
 	spellsName := slices.ContainsFunc(s.traits.Name, func(word string) bool {
 		return len(word) > 2 && !traits.IsRole(word) && (strings.HasPrefix(domain, word) || len(word) >= leastShared && strings.Contains(domain, word))

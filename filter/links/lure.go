@@ -130,10 +130,11 @@ func (t *traits) isCallLure(text *phrases.Reader) bool {
 }
 
 // mayBeDealer reports whether a bill comes openly from a domain of its own, and expects no protest. Only one that has a
-// postal address may speak of a renewal or a refund.
+// postal address may speak of a renewal, a refund or cancelling.
 func (t *traits) mayBeDealer(text *phrases.Reader) bool {
 	p := &text.Points
 	urging := p[phrases.Callback] - p[phrases.Product] // the product's name counts there too
-	expectsProtest := p[phrases.Denial] > 0 || urging > 1 || urging+p[phrases.Refund] > 0 && !text.Cues.Has(phrases.Street)
+	offersUndoing := urging+p[phrases.Refund] > 0 || text.Cues.Has(phrases.Cancel)
+	expectsProtest := p[phrases.Denial] > 0 || text.Cues.Has(phrases.SignIn) || urging > 1 || offersUndoing && !text.Cues.Has(phrases.Street)
 	return t.sites.Of(t.from) == 0 && !t.invites && !t.sum.Concealed && !expectsProtest
 }

@@ -23,6 +23,7 @@ const (
 	Paid                      // the money is taken without the reader's doing
 	Writer                    // a person speaks of himself, or forwards the text
 	Street                    // a word of a postal address
+	Cancel                    // the reader may undo a charge
 	Hundreds                  // a sum with three digits; no phrase has this cue or the next
 	Dialable                  // digits in the groups of a North American telephone number
 )
@@ -30,7 +31,7 @@ const (
 var cueByName = map[string]Cues{
 	"account": Account, "trouble": Trouble, "sign_in": SignIn, "prompt": Prompt, "crypto": Crypto, "holdings": Holdings,
 	"giveaway": Giveaway, "imitated": Imitated, "goods": Goods, "paid": Paid, "writer": Writer, "custody": Custody,
-	"caption": Caption, "unlock": Unlock, "bonus": Bonus, "resold": Resold, "street": Street,
+	"caption": Caption, "unlock": Unlock, "bonus": Bonus, "resold": Resold, "street": Street, "cancel": Cancel,
 }
 
 // Has reports whether c has all of some cues.

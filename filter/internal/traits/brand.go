@@ -45,10 +45,10 @@ var (
 	// strangersPage matches a link that may lead on, show the words of a search, or name a seller's goods or account.
 	strangersPage = regexp.MustCompile(`(?i)redir|return|search|transfer|/(click|dp|go|out|r|track|url)[/?.]|[?&](continue|next|q|query|u|url)=|[?#].*(\.|%2[5ef])`)
 	// otherWay matches what may be a number to call or a bank account, a wallet, a name at a messenger, or a code to scan.
-	otherWay = regexp.MustCompile(`(^|[^\w/=#.-])([A-Z]{2})?\p{Nd}([ ().-]{0,2}\p{Nd}){7,}([^\w:/]|$)|` +
+	otherWay = regexp.MustCompile(`(^|[^\w/=#-])([A-Z]{2})?\p{Nd}([ ()./-]{0,2}\p{Nd}){7,}([^\w:/]|$)|` +
 		`\b(bc1|0x|[13])[[:alnum:]]{25,}(\s|\.|$)|(^|\s)@\pL|(?i:\bqr\b|\bscan\b)`)
 	// numericDate matches digits that otherWay would take for a number.
-	numericDate = regexp.MustCompile(`\b(20\d\d-\d\d-\d\d|\d\d?[.-]\d\d?[.-]20\d\d)\b`)
+	numericDate = regexp.MustCompile(`\b(20\d\d-\d\d-\d\d|\d\d?[./-]\d\d?[./-]20\d\d)\b`)
 	// mailDomain matches the domain of a mail address.
 	mailDomain = regexp.MustCompile(`@ ?((?:[\pL\d-]+\.)+\pL{2,})`)
 )

@@ -108,6 +108,8 @@ func TestDetoursUnderBrands(t *testing.T) {
 		"an address for replies": writeNotice("Best Buy", "Reply-To: desk@lure.test\n", "", own),
 		"a number":               writeNotice("Best Buy", "", "Our desk is at (808) 555-0142", own),
 		"a German one":           writeNotice("Best Buy", "", "Rufen Sie uns an: 030 12345678.", own),
+		"one with a slash":       writeNotice("Best Buy", "", "Tel.0800/555014", own),
+		"only the word via":      writeNotice("Best Buy via Billing", "", "", own),
 		"a French one":           writeNotice("Best Buy", "", "Appelez le 01.23.45.67.89", own),
 		"a Japanese one":         writeNotice("Best Buy", "", "電話03-1234-5678まで", own),
 		"a bank account":         writeNotice("Best Buy", "", "Pay to DE89 3704 0044 0532 0130 00", own),
@@ -145,9 +147,11 @@ func TestDealersReceipts(t *testing.T) {
 	}
 	for _, product := range []string{"Bitdefender GravityZone", "Microsoft Defender for Business", "Malwarebytes", "Webroot", "Avast", "Kaspersky"} {
 		for header, want := range map[string]bool{
-			dealer + plain + "If you did not authorize this, call us. ": true,
-			dealer + plain + "It has been renewed. ":                    true,
-			dealer + plain + "4 High Street. It has been renewed. ":     false,
+			dealer + plain + "If you did not authorize this, call us. ":      true,
+			dealer + plain + "It has been renewed. ":                         true,
+			dealer + plain + "4 High Street. It has been renewed. ":          false,
+			dealer + plain + "You may cancel. ":                              true,
+			dealer + plain + "4 High Street. If this was not you, call us. ": true,
 			dealer + plain: false,
 			dealer + "Content-Type: text/calendar\n\nDESCRIPTION:":   true,
 			"From: Accounts <accounts@lcs-it.test>\n" + plain:        true,
