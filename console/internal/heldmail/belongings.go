@@ -3,6 +3,7 @@ package heldmail
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -41,7 +42,8 @@ func (c *Pages) FindBelongings(ctx context.Context, addresses []string) (_ map[s
 			err = c.countStored(ctx, some, stored)
 		}
 	}
-	atSenders, all := c.countAtSenders(ctx, addresses), map[string]web.Belongings{}
+	atSenders, isWhole := c.countAtSenders(ctx, addresses)
+	all := map[string]web.Belongings{}
 	for _, address := range addresses {
 		b := web.Belongings{AtSenders: atSenders[address]}
 		for _, name := range c.listNames(address) {
@@ -54,8 +56,13 @@ func (c *Pages) FindBelongings(ctx context.Context, addresses []string) (_ map[s
 			all[address] = b
 		}
 	}
+	if err == nil && !isWhole {
+		return all, errTooMuchHeld
+	}
 	return all, vaultError(err)
 }
+
+var errTooMuchHeld = errors.New("too much mail is quarantined at its senders to count it all")
 
 // listNames returns an address, and those at alias domains that are joined to it.
 func (c *Pages) listNames(address string) []string {
@@ -68,14 +75,14 @@ func (c *Pages) listNames(address string) []string {
 }
 
 // countAtSenders returns how many of the newest held messages of some owners are quarantined at their senders, by mailbox.
-func (c *Pages) countAtSenders(ctx context.Context, owners []string) map[string]int {
-	counts := map[string]int{}
-	for _, h := range c.MailFor(nil).listNewest(ctx, owners) {
+func (c *Pages) countAtSenders(ctx context.Context, owners []string) (counts map[string]int, isWhole bool) {
+	counts, page := map[string]int{}, c.MailFor(nil).listNewest(ctx, owners)
+	for _, h := range page.Held {
 		if !h.IsStored() && h.State != quarantine.Released {
 			counts[h.Rcpt]++
 		}
 	}
-	return counts
+	return counts, len(counts) == 0 || page.Next == ""
 }
 
 // listEntries returns the entries of a mailbox's lists, also those in the configuration file.
@@ -134,7 +141,9 @@ func (c *Pages) FindLosses(q *web.Call, changes []web.Loss) web.Losses {
 		addresses = append(addresses, l.Address)
 	}
 	belongings, err := c.FindBelongings(q.Context(), addresses)
-	if err != nil {
+	if errors.Is(err, errTooMuchHeld) {
+		losses.Unchecked = "Only the newest quarantined messages were counted. Further addresses may have some."
+	} else if err != nil {
 		losses.Unchecked = "The stores cannot be read at present. If these addresses have stored mail, it may be hidden without being named here."
 	}
 	for _, l := range changes {

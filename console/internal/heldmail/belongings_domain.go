@@ -21,7 +21,8 @@ func (c *Pages) FindBelongingsAt(ctx context.Context, domain string) (_ map[stri
 			found[owner] = true
 		}
 	}
-	for mailbox := range c.countAtSenders(ctx, []string{domain}) {
+	atSenders, areAllCounted := c.countAtSenders(ctx, []string{domain})
+	for mailbox := range atSenders {
 		found[mailbox] = true
 	}
 	isWhole := !c.setup.HasVault() || c.findFiled(ctx, domain, found)
@@ -32,8 +33,8 @@ func (c *Pages) FindBelongingsAt(ctx context.Context, domain string) (_ map[stri
 		addresses, unchecked = addresses[:mostChecked], fmt.Sprintf("Only the first %d addresses were checked for stored mail and lists.", mostChecked)
 	}
 	all, err := c.FindBelongings(ctx, addresses)
-	if err != nil || !isWhole {
-		unchecked = "Some stored mail could not be read in time, or is sealed to another key. Its addresses may be missing here."
+	if err != nil || !isWhole || !areAllCounted {
+		unchecked = "Some mail could not be counted: there is too much, a store is slow, or it is sealed to another key. Its addresses may be missing here."
 	}
 	return all, unchecked
 }

@@ -58,12 +58,12 @@ func (m Mail) List(ctx context.Context, q quarantine.Query) (quarantine.Page, er
 }
 
 // listNewest returns the first page of what is held for some owners, as far as it can be read. It checks no rights.
-func (m Mail) listNewest(ctx context.Context, owners []string) []quarantine.Held {
+func (m Mail) listNewest(ctx context.Context, owners []string) quarantine.Page {
 	if len(owners) == 0 {
-		return nil
+		return quarantine.Page{}
 	}
 	page, _ := m.c.desk().ListPage(ctx, quarantine.Query{Owners: owners, Limit: web.MaxRows}) // counting stored mail tells of a failure
-	return page.Held
+	return page
 }
 
 // Get returns one message that is held for an address.
