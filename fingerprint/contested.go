@@ -35,7 +35,8 @@ func (g *Good) countLinks(links []uint64, o Owner) {
 // they fill those of some hashes that follow from the link's.
 func (g *Good) addDomain(h uint32, o Owner) (all []Owner) {
 	for range (enoughDomains + severalOwners - 1) / severalOwners {
-		if h = h*0x9E3779B1 + 1; !slices.Contains(all, o) {
+		h = h*0x9E3779B1 + 1
+		if !slices.Contains(all, o) {
 			g.note(h, o, 0)
 		}
 		p := g.find(h)

@@ -10,7 +10,6 @@
 package fuzzy
 
 import (
-	"strings"
 	"sync"
 	"time"
 
@@ -108,7 +107,8 @@ func (m *Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.
 	if !isNew || s.local {
 		// Its text may be common, but one message must not make the campaign's links good.
 		if s.sharesOnlyLinks() {
-			m.Catalogue.Good.AddContested(sketch, findDomain(from.Proven()))
+			domain := filter.RegisteredDomain(policy.DomainOf(from.Proven())) // anybody can have many names at one provider
+			m.Catalogue.Good.AddContested(sketch, domain)
 		}
 		sketch = sketch.WithoutLinks()
 	}
@@ -119,11 +119,6 @@ func (m *Module) ObserveOutcome(_ *filter.Session, e *filter.Envelope, o filter.
 	} else {
 		m.Catalogue.Good.AddUnclaimed(sketch, from.Other)
 	}
-}
-
-// findDomain returns the registered domain of a sender. Anybody can have many addresses or names at one provider.
-func findDomain(sender string) string {
-	return filter.RegisteredDomain(sender[strings.LastIndexByte(sender, '@')+1:])
 }
 
 // CampaignOf returns the id of the campaign that a message belongs to, resembles or shares a link

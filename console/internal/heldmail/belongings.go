@@ -87,18 +87,15 @@ func (c *Pages) countAtSenders(ctx context.Context, owners []string) (counts map
 
 // listEntries returns the entries of a mailbox's lists, also those in the configuration file.
 func (c *Pages) listEntries(mailbox string) []settings.Record {
-	var all []settings.Record
-	file := c.Site.File(mailbox)
-	for _, list := range []struct {
-		kind  string
-		names []string
-	}{{settings.Block, file.Block}, {settings.Allow, file.Allow}} {
-		all = append(all, c.Book.Of(mailbox, list.kind)...)
-		for _, name := range list.names {
-			all = append(all, settings.Record{Change: settings.Change{Owner: mailbox, Kind: list.kind, Name: name, Value: "yes"}})
+	list := func(kind string, inFile []string) []settings.Record {
+		all := c.Book.Of(mailbox, kind)
+		for _, name := range inFile {
+			all = append(all, settings.Record{Change: settings.Change{Owner: mailbox, Kind: kind, Name: name, Value: "yes"}})
 		}
+		return all
 	}
-	return all
+	file := c.Site.File(mailbox)
+	return slices.Concat(list(settings.Block, file.Block), list(settings.Allow, file.Allow))
 }
 
 // countStored adds to counts the mail of the present holders of one tenant's addresses. It goes by the entries' names,

@@ -85,14 +85,10 @@ func (s *Sum) AddDetour() { s.notice = notice{} }
 func (s *Sum) AddPage(host, rest string, decoy bool) {
 	n, host := &s.notice, strings.TrimPrefix(host, "www.")
 	isOwn := slices.Contains(n.hosts, host) || slices.Contains(n.hosts, host+"/*") && accountPage.MatchString(rest)
-	if n.reached = n.reached || !decoy; !isOwn || strangersPage.MatchString(rest) || hasAddress(rest) {
+	n.reached = n.reached || !decoy
+	if !isOwn || strangersPage.MatchString(rest) || redirect.NamesTarget(redirect.Host{}, rest) {
 		s.AddDetour()
 	}
-}
-
-func hasAddress(rest string) (found bool) {
-	redirect.Inner(rest, func(string) bool { found = true; return false })
-	return found
 }
 
 // AddText notes the next piece of what the message shows.
