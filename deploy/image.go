@@ -2,10 +2,12 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"encoding/pem"
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"strings"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -20,11 +22,14 @@ import (
 // imageUser is the user and group that the image runs as.
 const imageUser = 65532
 
-// writeImage writes an OCI image for all architectures into one file. "podman load", "ctr images import"
+// writeImage writes an OCI image for all architectures into one file. "docker load", "podman load", "ctr images import"
 // and "skopeo copy oci-archive:" can read it. It holds the program, its licences and the
 // authorities that browsers trust, and no shell.
 func writeImage(name string, binaries []binary, licenses []byte) error {
+	// podman needs a complete name, and a tag cannot have a plus sign.
+	reference := "localhost/sluice:" + strings.ReplaceAll(binaries[0].version, "+", "-")
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
+	var forDocker tarball.Manifest
 	for _, b := range binaries {
 		image, err := newImage(b, licenses)
 		if err != nil {
@@ -32,10 +37,13 @@ func writeImage(name string, binaries []binary, licenses []byte) error {
 		}
 		platform := &v1.Platform{OS: "linux", Architecture: b.arch}
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{Platform: platform}})
+		manifest, err := image.Manifest()
+		if err != nil {
+			return err
+		}
+		forDocker = append(forDocker, describeForDocker(manifest, reference+"-"+b.arch))
 	}
-	// The index around the images makes them one image with this name. podman needs a complete
-	// name, and a tag cannot have a plus sign.
-	reference := "localhost/sluice:" + strings.ReplaceAll(binaries[0].version, "+", "-")
+	// The index around the images makes them one image with this name.
 	index = mutate.AppendManifests(mutate.IndexMediaType(empty.Index, types.OCIImageIndex), mutate.IndexAddendum{Add: index,
 		Descriptor: v1.Descriptor{Annotations: map[string]string{"org.opencontainers.image.ref.name": reference}}})
 	folder, err := os.MkdirTemp("", "image")
@@ -50,7 +58,26 @@ func writeImage(name string, binaries []binary, licenses []byte) error {
 	if err != nil {
 		return err
 	}
-	return writeTar(name, members, binaries[0].time)
+	list, err := json.Marshal(forDocker)
+	if err != nil {
+		return err
+	}
+	return writeTar(name, append(members, member{"manifest.json", 0o644, list}), binaries[0].time)
+}
+
+// describeForDocker returns an image's entry in manifest.json. Unless Docker keeps its images in containerd, it reads
+// only that file. It then knows no index, so each architecture needs a tag of its own.
+func describeForDocker(manifest *v1.Manifest, tag string) tarball.Descriptor {
+	entry := tarball.Descriptor{Config: locateBlob(manifest.Config.Digest), RepoTags: []string{tag}}
+	for _, layer := range manifest.Layers {
+		entry.Layers = append(entry.Layers, locateBlob(layer.Digest))
+	}
+	return entry
+}
+
+// locateBlob returns the name of a blob's file in an OCI layout.
+func locateBlob(digest v1.Hash) string {
+	return path.Join("blobs", digest.Algorithm, digest.Hex)
 }
 
 // newImage returns the image for one architecture.
