@@ -24,7 +24,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -78,11 +77,7 @@ func release(dist, tag string, architectures ...string) error {
 	if err != nil {
 		return err
 	}
-	changes, err := os.ReadFile("../CHANGELOG.md")
-	if err != nil {
-		return err
-	}
-	if err := checkTag(tag, head, string(changes)); err != nil {
+	if err := checkTag(tag, head); err != nil {
 		return err
 	}
 	folder, err := os.MkdirTemp("", "sluice")
@@ -105,16 +100,14 @@ func release(dist, tag string, architectures ...string) error {
 	return packAll(dist, binaries)
 }
 
-// checkTag returns why a commit with this changelog may not be published under a tag, if one is given.
-func checkTag(tag string, c commit, changes string) error {
+// checkTag returns why a commit may not be published under a tag, if one is given.
+func checkTag(tag string, c commit) error {
 	switch {
 	case tag == "":
 	case tag != "v"+c.number():
 		return fmt.Errorf("the tag is %s, but this tree is v%s: change the tag, or Number in internal/version/version.go", tag, c.number())
 	case c.version == c.number() || strings.HasSuffix(c.version, ".changed"):
 		return fmt.Errorf("a release needs a commit without changes, but this tree is %s", c.version)
-	case !regexp.MustCompile(`(?m)^## ` + regexp.QuoteMeta(c.number()) + ` .*\d{4}`).MatchString(changes):
-		return fmt.Errorf("CHANGELOG.md has no date for this release: write \"## %s (%s)\"", c.number(), c.time.Format(time.DateOnly))
 	}
 	return nil
 }

@@ -11,17 +11,16 @@ import (
 )
 
 func TestCheckTag(t *testing.T) {
-	const version, dated = "1.2.0+20261224093000.1423eba", "# Changes\n\n## 1.2.0 (2026-12-24)\n"
-	for _, c := range []struct{ tag, version, changes, want string }{
-		{"v1.2.0", version, dated, "<nil>"},
-		{"v1.2.1", version, dated, "this tree is v1.2.0"},
-		{"v1.2.0-rc1", version, dated, "this tree is v1.2.0"},
-		{"1.2.0", version, dated, "this tree is v1.2.0"},
-		{"v1.2.0", version + ".changed", dated, "a commit without changes"},
-		{"v1.2.0", "1.2.0", dated, "a commit without changes"},
-		{"v1.2.0", version, "## 1.2.0 (unreleased)\n\n## 1.1.0 (2026-11-01)\n", "no date"},
+	const version = "1.2.0+20261224093000.1423eba"
+	for _, c := range []struct{ tag, version, want string }{
+		{"v1.2.0", version, "<nil>"},
+		{"v1.2.1", version, "this tree is v1.2.0"},
+		{"v1.2.0-rc1", version, "this tree is v1.2.0"},
+		{"1.2.0", version, "this tree is v1.2.0"},
+		{"v1.2.0", version + ".changed", "a commit without changes"},
+		{"v1.2.0", "1.2.0", "a commit without changes"},
 	} {
-		if err := checkTag(c.tag, commit{version: c.version}, c.changes); !strings.Contains(fmt.Sprint(err), c.want) {
+		if err := checkTag(c.tag, commit{version: c.version}); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}
