@@ -51,33 +51,72 @@ var sources = []source{
 	{"spamassassin", "", readSpamAssassin},
 }
 
+// restrictions has the terms of the collections that not everybody may use. No shipped file may be made from these.
+var restrictions = map[string]string{
+	"phishing": "It is under CC BY-NC 4.0, and its publisher forbids using it to evaluate commercial products or paid services.",
+}
+
 func collectCommand(ctx context.Context, args []string) error {
-	fs := newFlags("collect", "Clones public mail with git, and lays it out for the command detect. That takes about 700 MB, and some of it is malware.")
+	const purpose = "Clones public mail with git, and lays it out for the command detect. That takes about 700 MB, and some of it is malware.\n"
+	fs := newFlags("collect", purpose+describeTerms(sources))
 	folder := fs.String("folder", "", "gets good/NAME/, spam/NAME/ and clones/; required")
 	from := fs.String("from", "https://github.com", "address or folder below which git finds OWNER/REPOSITORY")
 	only := fs.String("only", "", "take only the collections with these names, separated by commas")
+	without := fs.String("without", "", "leave out the collections with these names, separated by commas")
 	if err := parse(fs, args, folder); err != nil {
 		return err
 	}
-	names := splitNames(*only)
-	for _, name := range names {
-		if name == "newsletters" {
-			return errors.New("--only: the collection newsletters is no longer fetched, since its source is under the AGPL; campaigns has other newsletters")
-		}
-		if !slices.ContainsFunc(sources, func(s source) bool { return s.name == name }) {
-			return fmt.Errorf("--only: there is no collection %q; bench/README.md lists them", name)
-		}
+	chosen, err := chooseSources(splitNames(*only), splitNames(*without))
+	if err != nil {
+		return err
 	}
+	fmt.Println(describeTerms(chosen))
 	var failed []error // a repository that is gone does not cost the others
-	for _, s := range sources {
-		if len(names) > 0 && !slices.Contains(names, s.name) {
-			continue
-		}
+	for _, s := range chosen {
 		if err := s.collect(ctx, *from, *folder); err != nil {
 			failed = append(failed, fmt.Errorf("%s, from %s: %w", s.name, cmp.Or(s.repository, "npm"), err))
 		}
 	}
 	return errors.Join(failed...)
+}
+
+// chooseSources returns the sources that the flags --only and --without leave.
+func chooseSources(only, without []string) ([]source, error) {
+	if slices.Contains(only, "newsletters") {
+		return nil, errors.New("--only: the collection newsletters is no longer fetched, since its source is under the AGPL; campaigns has other newsletters")
+	}
+	if err := errors.Join(checkCollections("--only", only), checkCollections("--without", without)); err != nil {
+		return nil, err
+	}
+	chosen := slices.DeleteFunc(slices.Clone(sources), func(s source) bool {
+		isWanted := len(only) == 0 || slices.Contains(only, s.name)
+		return !isWanted || slices.Contains(without, s.name)
+	})
+	if len(chosen) == 0 {
+		return nil, errors.New("--without leaves no collection to fetch")
+	}
+	return chosen, nil
+}
+
+// checkCollections returns an error for the first of a flag's names that is no collection.
+func checkCollections(flag string, names []string) error {
+	for _, name := range names {
+		if !slices.ContainsFunc(sources, func(s source) bool { return s.name == name }) {
+			return fmt.Errorf("%s: there is no collection %q; bench/README.md lists them", flag, name)
+		}
+	}
+	return nil
+}
+
+// describeTerms says where the terms of all collections are, and quotes those that not everybody can meet.
+func describeTerms(chosen []source) string {
+	text := "bench/README.md has the terms of each collection."
+	for _, s := range chosen {
+		if terms, ok := restrictions[s.name]; ok {
+			text += fmt.Sprintf("\nThe collection %s is not for everybody. %s\nTo leave it out, add --without %[1]s.", s.name, terms)
+		}
+	}
+	return text
 }
 
 // collect clones the repository, unless an earlier run has, and writes its messages.

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -46,6 +47,38 @@ func TestStarterLearnsOnlyFromSources(t *testing.T) {
 	for _, name := range starterCollections {
 		if !slices.ContainsFunc(sources, func(s source) bool { return s.name == name }) {
 			t.Errorf("the command collect does not fetch %s", name)
+		}
+	}
+}
+
+func TestNothingShippedIsMadeFromRestrictedMail(t *testing.T) {
+	for _, file := range []shippedFile{shippedStarter, shippedBackground} {
+		for _, name := range file.collections {
+			if terms, ok := restrictions[name]; ok {
+				t.Errorf("the %s is made from %s. %s", file.title, name, terms)
+			}
+		}
+	}
+}
+
+// The mirror is empty, so each collection that is asked for has an error.
+func TestCollectStatesTermsFirstAndLeavesOut(t *testing.T) {
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ flags, want, unwanted string }{
+		{"--only phishing,scams", `(?s)CC BY-NC 4\.0.*--without phishing.*scams, from .*phishing, from `, "receipts"},
+		{"--only phishing,scams --without phishing", "scams, from ", "phishing"},
+		{"--only phishing --without phishing", "leaves no collection", ", from "},
+		{"--only phishing --without fishing", `--without: there is no collection "fishing"`, ", from "},
+	} {
+		folder := t.TempDir()
+		cmd := exec.Command(self, append(strings.Fields("collect "+c.flags), "--folder", folder, "--from", folder)...)
+		cmd.Env = append(os.Environ(), markVariable+"="+filepath.Join(folder, "mark"))
+		out, err := cmd.CombinedOutput()
+		if err == nil || !regexp.MustCompile(c.want).Match(out) || strings.Contains(string(out), c.unwanted) {
+			t.Errorf("%s: %v\n%s", c.flags, err, out)
 		}
 	}
 }
