@@ -21,5 +21,6 @@
 // sends, and a transport is where the message goes.
 //
 // Package upstream delivers to the recipients' servers, package conn handles one connection,
-// and package wire has the syntax of SMTP.
+// and package wire has the syntax of SMTP. Package mime reads messages, and package unpack
+// reads archives.
 package stream

@@ -1,9 +1,3 @@
-// Command proxy is Sluice's only binary, installed as sluice: the proxy itself, and the commands for it.
-//
-// This package has the commands: their flags, what they print, and their exit codes. A command is in the file with its
-// name; those that only ask the running process are in operate.go. The work is done below internal, where each package
-// knows only the later ones: daemon is the running proxy, site holds the configuration in force, and assemble reads and
-// checks the file.
 package main
 
 import (

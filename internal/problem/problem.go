@@ -1,7 +1,3 @@
-// Package problem has the one form in which the running proxy says what is wrong, and the table of codes.
-//
-// The status page, the API, "sluice status", the gauge sluice_problem and the mail to operators all show one list of
-// Problems. The packages below this one write the mail.
 package problem
 
 import (

@@ -22,5 +22,6 @@
 //	orphans.go   waiting mail in the stores of a vault that is turned off
 //	export.go    entries as an mbox; unopened.go writes them as they are stored
 //
-// It knows nothing of SMTP sessions, policy or rights. docs/dev/vault-objects.md describes the format.
+// It knows nothing of SMTP sessions, policy or rights; the packages below it join it to package stream.
+// docs/dev/vault-objects.md describes the format.
 package vault

@@ -4,8 +4,9 @@
 // numbered. An entry of the vault has the numbers of its tenant and its mailbox, a Stamp, and a cookie has a Mark. What
 // has neither is placed by its time: the history, and entries of older versions.
 //
-// Package settings keeps the numbers, and is the Ledger. This package has only the data, so that the vault, the
-// history and the console can all read it.
+// Package settings keeps the numbers, and is the Ledger. Where a list of mailboxes leaves a doubt, it takes an admin's
+// answer to "is this the same person?". This package has only the data, so that the vault, the history and the console
+// can all read it.
 package tenure
 
 import (
