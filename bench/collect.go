@@ -62,11 +62,15 @@ func collectCommand(ctx context.Context, args []string) error {
 	folder := fs.String("folder", "", "gets good/NAME/, spam/NAME/ and clones/; required")
 	from := fs.String("from", "https://github.com", "address or folder below which git finds OWNER/REPOSITORY")
 	only := fs.String("only", "", "take only the collections with these names, separated by commas")
-	without := fs.String("without", "", "leave out the collections with these names, separated by commas")
+	var without []string
+	fs.Func("without", "leave out the collections with these `names`, separated by commas; may be repeated", func(names string) error {
+		without = append(without, splitNames(names)...)
+		return nil
+	})
 	if err := parse(fs, args, folder); err != nil {
 		return err
 	}
-	chosen, err := chooseSources(splitNames(*only), splitNames(*without))
+	chosen, err := chooseSources(splitNames(*only), without)
 	if err != nil {
 		return err
 	}

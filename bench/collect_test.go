@@ -70,7 +70,7 @@ func TestCollectStatesTermsFirstAndLeavesOut(t *testing.T) {
 	for _, c := range []struct{ flags, want, unwanted string }{
 		{"--only phishing,scams", `(?s)CC BY-NC 4\.0.*--without phishing.*scams, from .*phishing, from `, "receipts"},
 		{"--only phishing,scams --without phishing", "scams, from ", "phishing"},
-		{"--only phishing --without phishing", "leaves no collection", ", from "},
+		{"--only phishing,scams --without phishing --without scams", "leaves no collection", ", from "},
 		{"--only phishing --without fishing", `--without: there is no collection "fishing"`, ", from "},
 	} {
 		folder := t.TempDir()
