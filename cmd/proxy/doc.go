@@ -9,7 +9,7 @@
 //   - site alone holds the configuration in force.
 //   - assemble reads and checks the file. It also has the table of all modules.
 //
-// The others serve single tasks:
+// The others each serve a single task. Among them are:
 //
 //   - setup writes the first configuration, and a container's at each start. It also writes the settings of a language
 //     model that has passed its test, and Dovecot's files for Junk.
