@@ -85,7 +85,7 @@ func (s *scanner) followBrand() {
 	}
 	sum.AddText([]byte(string(m.author) + " " + string(m.subject) + " "))
 	if m.repliesElsewhere() && !sameOwner(m.replyTo.Domain, m.from.Domain) {
-		sum.AddText([]byte(m.replyTo.address() + " "))
+		sum.AddText([]byte(string(m.value[replyTo]) + " "))
 	}
 }
 
@@ -93,13 +93,16 @@ func (s *scanner) followBrand() {
 // itself a way to a stranger.
 func (s *scanner) mayWriteForBrand() bool {
 	m := &s.message
+	isBrandsAlias := s.alias != "" && s.traits.HasBrandDomain(func(domain string) bool { return hasDomain(s.alias, domain) })
 	switch {
 	case m.fromIs(sites.Hosting | sites.Cheap):
 		return false
 	case m.fromIs(sites.Mailbox):
-		return s.alias != ""
+		return isBrandsAlias
 	}
-	isPassedOn := m.isPosted() || s.alias != "" || m.repliesElsewhere() && m.sites.IsBrand(string(m.replyTo.Domain))
+	// Anybody can add the fields of a list. They count only if an answer does not come back to the sender.
+	answersPassBy := m.repliesElsewhere() && !sameOwner(m.replyTo.Domain, m.from.Domain)
+	isPassedOn := isBrandsAlias || answersPassBy && (m.isPosted() || m.sites.IsBrand(string(m.replyTo.Domain)))
 	domain := filter.RegisteredDomain(m.domain)
 	spellsName := slices.ContainsFunc(s.traits.Name, func(word string) bool {
 		return len(word) > 2 && !traits.IsRole(word) && (strings.HasPrefix(domain, word) || len(word) >= leastShared && strings.Contains(domain, word))

@@ -78,6 +78,13 @@ func (s *Sum) FollowBrand(known *sites.List) {
 // MayBeBrands reports whether WeighLinks can still return BrandsPages.
 func (s *Sum) MayBeBrands() bool { return s.notice.hosts != nil }
 
+// HasBrandDomain reports whether one of the registered domains of the brand that is followed matches.
+func (s *Sum) HasBrandDomain(matches func(domain string) bool) bool {
+	return slices.ContainsFunc(s.notice.hosts, func(host string) bool {
+		return matches(filter.RegisteredDomain(strings.TrimSuffix(host, "/*")))
+	})
+}
+
 // AddDetour notes that the reader has a way that does not lead to the brand, such as a file or a number to call.
 func (s *Sum) AddDetour() { s.notice = notice{} }
 
@@ -110,9 +117,7 @@ func (s *Sum) JudgeText(isReaders func(domain string) bool) {
 	}
 	for _, found := range mailDomain.FindAllSubmatch(s.notice.text, -1) {
 		domain := filter.RegisteredDomain(strings.ToLower(string(found[1])))
-		isBrands := slices.ContainsFunc(s.notice.hosts, func(host string) bool {
-			return filter.RegisteredDomain(strings.TrimSuffix(host, "/*")) == domain
-		})
+		isBrands := s.HasBrandDomain(func(brands string) bool { return brands == domain })
 		if !isBrands && !isReaders(domain) {
 			s.AddDetour()
 		}

@@ -33,12 +33,14 @@ func isExcused(t *testing.T, message string, domains ...string) bool {
 
 func TestTrueNoticesOfBrands(t *testing.T) {
 	for name, message := range map[string]string{
-		"a second domain":       writeNotice("Capital One", "", "", "https://www.capitalone.com/security", "https://verified.capitalone.com/auth"),
-		"one that is listed":    strings.Replace(writeNotice("Amazon Music", "", "", "https://www.amazon.com/music/settings"), second, "amazonmusic.com", 1),
+		"a second domain":    writeNotice("Capital One", "", "", "https://www.capitalone.com/security", "https://verified.capitalone.com/auth"),
+		"one that is listed": strings.Replace(writeNotice("Amazon Music", "", "", "https://www.amazon.com/music/settings"), second, "amazonmusic.com", 1),
+		"an alias of another of its domains": strings.Replace(writeNotice("PayPal", "", "", "https://www.paypal.com/activity/8f3a"),
+			"info@"+second, "service_at_paypal_co_uk_x7@group.test", 1),
 		"dates and a token":     writeNotice("Netflix", "", "Due 2027-01-02 10:30, or 03.01.2027.", "https://netflix.com/YourAccount?token=a%2Bb"),
 		"two of its countries":  writeNotice("PayPal", "Reply-To: service@paypal.com\n", "", "https://www.paypal.com/uk/activity/8f3a", "https://www.paypal.co.uk/"),
 		"a name that is a word": writeNotice(`"'Zoom' via Billing"`, "Reply-To: billing@zoom.us\n"+inGroup, "", "https://zoom.us/billing"),
-		"a name of two words":   writeNotice(`"'Best Buy' via Billing"`, inGroup, "", "https://bestbuy.com/billing?id=7"),
+		"a name of two words":   writeNotice(`"'Best Buy' via Billing"`, "Reply-To: billing@bestbuy.com\n"+inGroup, "", "https://bestbuy.com/billing?id=7"),
 		"its and the reader's addresses": writeNotice("Netflix", "", "<p>Sent to bob@y.test</p><p>Write to help@mail.netflix.com.</p>",
 			"https://netflix.com/a", "mailto:help@netflix.com"),
 	} {
@@ -82,7 +84,8 @@ func TestStrangersPagesUnderBrands(t *testing.T) {
 		if message := writeNotice(name, "", "", link); isExcused(t, message, second, "group.test") {
 			t.Errorf("%s with %s is excused", name, link)
 		}
-		if message := writeNotice(`"'`+name+`' via Billing"`, inGroup, "", link); isExcused(t, message, second, "group.test") {
+		// The reader's own address is no detour under any name, so only the link decides.
+		if message := writeNotice(`"'`+name+`' via Billing"`, "Reply-To: bob@y.test\n"+inGroup, "", link); isExcused(t, message, second, "group.test") {
 			t.Errorf("%s with %s is excused in a group", name, link)
 		}
 	}
@@ -97,6 +100,9 @@ func TestDetoursUnderBrands(t *testing.T) {
 	if !isExcused(t, mixed(plain+"Thank you"), second) {
 		t.Error("a notice without a detour is not excused")
 	}
+	if !isExcused(t, writeNotice("Best Buy via Billing", "Reply-To: bob@y.test\n"+inGroup, "", own), "group.test") {
+		t.Error("a group's notice without a detour is not excused")
+	}
 	for name, message := range map[string]string{
 		"a stranger's link":      writeNotice("Best Buy", "", "", own, "https://lure.test/a"),
 		"which a field has too":  writeNotice("Best Buy", "List-Help: <https://lure.test/a>\n", "", own, "https://lure.test/a"),
@@ -110,6 +116,11 @@ func TestDetoursUnderBrands(t *testing.T) {
 		"a German one":           writeNotice("Best Buy", "", "Rufen Sie uns an: 030 12345678.", own),
 		"one with a slash":       writeNotice("Best Buy", "", "Tel.0800/555014", own),
 		"only the word via":      writeNotice("Best Buy via Billing", "", "", own),
+		"replies to a list":      writeNotice("Best Buy via Billing", inGroup, "", own),
+		"and to its other name":  writeNotice("Best Buy via Billing", "Reply-To: desk@group.test\n"+inGroup, "", own),
+		"a second reply address": writeNotice("Best Buy via Billing", "Reply-To: help@bestbuy.com, desk@lure.test\n"+inGroup, "", own),
+		"only the word at":       strings.Replace(writeNotice("Support at Best Buy", "", "", own), "info@"+second, "info@lure.test", 1),
+		"an alias of nobody":     strings.Replace(writeNotice("Best Buy", "", "", own), "info@"+second, "no_at_reply@lure.test", 1),
 		"a French one":           writeNotice("Best Buy", "", "Appelez le 01.23.45.67.89", own),
 		"a Japanese one":         writeNotice("Best Buy", "", "電話03-1234-5678まで", own),
 		"a bank account":         writeNotice("Best Buy", "", "Pay to DE89 3704 0044 0532 0130 00", own),
@@ -150,6 +161,7 @@ func TestDealersReceipts(t *testing.T) {
 			dealer + plain + "If you did not authorize this, call us. ":      true,
 			dealer + plain + "It has been renewed. ":                         true,
 			dealer + plain + "4 High Street. It has been renewed. ":          false,
+			dealer + plain + "Your security suite has been renewed. ":        true,
 			dealer + plain + "You may cancel. ":                              true,
 			dealer + plain + "4 High Street. If this was not you, call us. ": true,
 			dealer + plain: false,
