@@ -1,17 +1,20 @@
 package site
 
 import (
+	"context"
 	"html"
 	"net/http/httptest"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"sluice/internal/problem"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/vault"
+	"sluice/store"
 )
 
 const kim, kim2, listOfX = "kim@a.test", "kim@b.test", "/mailboxes/tenant:x"
@@ -76,6 +79,37 @@ func TestProgramsAreWarnedOfWhatTheyHide(t *testing.T) {
 			l.wantList(l.anyPod().signIn(kim), "/quarantine", c.quarantine)
 		})
 	}
+}
+
+// A stallingStore answers no list of the vault while isStalled is set.
+type stallingStore struct {
+	store.Store
+	isStalled atomic.Bool
+}
+
+func (s *stallingStore) List(ctx context.Context, prefix, after string) ([]string, error) {
+	if s.isStalled.Load() && strings.HasPrefix(prefix, "vault/") {
+		<-ctx.Done()
+	}
+	return s.Store.List(ctx, prefix, after)
+}
+
+func TestAliasIsSavedWhileTheVaultStalls(t *testing.T) {
+	withTwoAddresses(t, func(l *life, it string) {
+		stalling := &stallingStore{Store: l.stores[0]}
+		l.pods[0].stop()
+		l.stores[0] = stalling
+		l.start(0)
+		stalling.isStalled.Store(true)
+		var answer struct{ Warnings []string }
+		l.must(it, `PATCH /settings/tenant:x {"aliases": {"kim@b.test": "kim@a.test"}}`, &answer)
+		if got := l.anyPod().Mailbox(kim2); got != kim {
+			t.Errorf("the alias leads to %s", got)
+		}
+		if got := strings.Join(answer.Warnings, "\n"); !strings.Contains(got, "block pest.test") || !strings.Contains(got, "cannot be read at present") {
+			t.Errorf("warned of %q", got)
+		}
+	})
 }
 
 func TestPagesAskBeforeTheyHideAndCanKeep(t *testing.T) {
