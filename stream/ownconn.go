@@ -55,6 +55,9 @@ func (c *ownConn) end() {
 
 // closeWith closes the session when ctx ends, until stop is called.
 func (c *ownConn) closeWith(ctx context.Context) (stop func() bool) {
+	if ctx.Err() != nil {
+		c.Close() // AfterFunc would leave it to a goroutine, which a whole transaction can overtake
+	}
 	return context.AfterFunc(ctx, func() { c.Close() })
 }
 
