@@ -66,7 +66,10 @@ func TestSubjectAndOtherReading(t *testing.T) {
 	wantTexts(t, text(w.as("user", "eva@school.test").get("/mail?q=yesterday")), nil, "Y6E.1", "or with")
 }
 
-func TestOldSubjectIsFound(t *testing.T) {
+// Time is virtual, or a busy machine would use up the 2 s that a pod has for a search.
+func TestOldSubjectIsFound(t *testing.T) { smtptest.Bubble(t, testOldSubjectIsFound) }
+
+func testOldSubjectIsFound(t *testing.T) {
 	w, help := newSearchWorld(t)
 	addWithSubject(w, "E", "Yesterday")
 	addWithSubject(w, "F", "Invoice 2026-03-01")

@@ -55,7 +55,10 @@ func TestStoppingPodLeavesItsHistory(t *testing.T) {
 }
 
 // A full pod takes what is newer than its own, and the oldest of all are lost.
-func TestFullHeir(t *testing.T) {
+// Time is virtual, or a busy machine would use up the 2 s that a pod has for a search.
+func TestFullHeir(t *testing.T) { smtptest.Bubble(t, testFullHeir) }
+
+func testFullHeir(t *testing.T) {
 	c := clock{at: noon}
 	logs, _ := pods(Config{Now: c.now, Memory: 3 << 20}, "a", "b")
 	older, newer := fill(logs[1], 0, 11_000), fill(logs[0], 11_000, 11_000)
