@@ -79,7 +79,7 @@ func (s *scanner) isForwarded() bool {
 func (s *scanner) followBrand() {
 	m, sum := &s.message, s.traits
 	sum.FollowBrand(m.sites)
-	if !s.mayWriteForBrand() || m.hasUnreadReplyAddress() {
+	if !s.mayWriteForBrand() || m.hasDoubtfulReplyTo() {
 		sum.AddDetour()
 		return
 	}
@@ -87,12 +87,6 @@ func (s *scanner) followBrand() {
 	if m.repliesElsewhere() && !sameOwner(m.replyTo.Domain, m.from.Domain) {
 		sum.AddText([]byte(string(m.value[replyTo]) + " "))
 	}
-}
-
-// hasUnreadReplyAddress reports whether an answer may go to another address than m.replyTo, which is only the first.
-func (m *message) hasUnreadReplyAddress() bool {
-	addresses := bytes.Count(m.value[replyTo], []byte("@"))
-	return m.count[replyTo] > 1 || addresses > 1 || addresses == 1 && !m.replyTo.wellFormed()
 }
 
 // mayWriteForBrand reports whether From may be the brand's own address, or one that passes its mail on. Any other is

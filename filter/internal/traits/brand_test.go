@@ -182,3 +182,27 @@ func TestDealersReceipts(t *testing.T) {
 		t.Error("a bill for Norton is no lure")
 	}
 }
+
+// The excuse needs a Reply-To that every mail program reads as one and the same address.
+func TestReplyAddressUnderBrands(t *testing.T) {
+	comments := strings.Repeat("\n ("+strings.Repeat("x", 70)+")", 60)
+	for value, want := range map[string]bool{
+		"":                                      true,
+		"help@bestbuy.com (Best Buy)":           true,
+		`"help@bestbuy.com" <help@bestbuy.com>`: true,
+		"=?iso-2022-jp?B?GyRCQWs4fRsoQg==?= <help@bestbuy.com>": true,
+
+		"help@bestbuy.com" + comments + ", desk@lure.test": false,
+		comments + " desk@lure.test":                       false,
+		"help@bestbuy.com(c).lure.test":                    false,
+		"help@bestbuy.com。lure.test":                       false,
+		"help@bestbuy.com.a_b.lure.test":                   false,
+		"desk@[192.0.2.9]":                                 false,
+		"=?utf-8?q?Desk_=3Cdesk=40lure.test=3E?=":          false,
+	} {
+		notice := writeNotice("Best Buy", "Reply-To: "+value+"\n", "", "https://www.bestbuy.com/account")
+		if got := isExcused(t, notice, second); got != want {
+			t.Errorf("%.60q: excused is %t, want %t", value, got, want)
+		}
+	}
+}
