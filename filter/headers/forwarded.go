@@ -85,7 +85,7 @@ func (s *scanner) followBrand() {
 	}
 	sum.AddText([]byte(string(m.author) + " " + string(m.subject) + " "))
 	if m.repliesElsewhere() && !sameOwner(m.replyTo.Domain, m.from.Domain) {
-		sum.AddText([]byte(string(m.value[replyTo]) + " "))
+		sum.AddText([]byte(string(m.value[replyTo]) + " " + m.replyTo.address() + " ")) // the field may have blanks in the address
 	}
 }
 

@@ -197,6 +197,7 @@ func TestReplyAddressUnderBrands(t *testing.T) {
 		"help@bestbuy.com(c).lure.test":                    false,
 		"help@bestbuy.com。lure.test":                       false,
 		"help@bestbuy.com.a_b.lure.test":                   false,
+		"desk@\tlure.test":                                 false,
 		"desk@[192.0.2.9]":                                 false,
 		"=?utf-8?q?Desk_=3Cdesk=40lure.test=3E?=":          false,
 	} {
