@@ -15,6 +15,7 @@ import (
 	"sluice/cmd/proxy/internal/daemon"
 	"sluice/console"
 	"sluice/internal/filter/learning"
+	"sluice/internal/testkit/smtptest"
 )
 
 // writeLesson returns a message whose words are typical of its kind, in an order of its own.
@@ -84,9 +85,13 @@ func (g *together) learnFromReports() {
 			g.t.Fatalf("%s: %s", answer.Status, text)
 		}
 	}
-	g.await("a model of all reports", func() bool { return strings.Contains(describe(2).State, "is active. It uses 40 examples") })
+	hasModel := func() bool { return strings.Contains(describe(2).State, "is active. It uses 40 examples") }
+	g.await("a model of all reports", hasModel)
 	g.stop(2, syscall.SIGTERM)
 	g.start(2)
+	if smtptest.Race { // on a busy machine, the detector makes the fit outlast the 30 s that a start waits for it
+		g.await("the new pod's model", hasModel)
+	}
 	if spam, good := send(2, true), send(2, false); !strings.Contains(spam, "learned.score") || strings.Contains(good, "learned.score") {
 		g.t.Errorf("the new pod's first messages:\n%s\n%s", spam, good)
 	}
