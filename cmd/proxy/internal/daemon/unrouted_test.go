@@ -29,9 +29,9 @@ func TestUnroutedMailIsNamedInBothModes(t *testing.T) {
 	}
 	h.ops.want(http.StatusOK, `POST /protection {"on":true}`)
 	want("RCPT 550 5.7.1 Relay denied", false)
-	if s := h.status.summarise(t.Context()); !strings.Contains(fmt.Sprint(s.Problems), "new.test (mail bounces)") {
-		t.Errorf("%+v", s)
-	}
+	smtptest.Await(t, smtptest.Patience, "the bounce in the status", func() bool { // it is recorded after the reply
+		return strings.Contains(fmt.Sprint(h.status.summarise(t.Context()).Problems), "new.test (mail bounces)")
+	})
 	h.ops.want(http.StatusOK, `POST /protection {"on":false}`)
 	want("RCPT 451 4.7.1 Relay denied", true)
 	h.rewrite("[all.test]", "[all.test, new.test]")
