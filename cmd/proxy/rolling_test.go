@@ -8,6 +8,7 @@ import (
 	"net/textproto"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -18,13 +19,14 @@ import (
 // A posting is a message that is sent again until it is accepted.
 type posting struct {
 	id        string
-	uncertain int // attempts without any reply to the end of data
+	uncertain []error // of the attempts without any reply to the end of data
+	mayRepeat int     // how many of those ended once pods were being killed
 	refused   string
 	taken     bool
 }
 
 // try makes one attempt, and records whether the message was accepted, refused or neither.
-func (d *posting) try(address string) {
+func (d *posting) try(address string, killing *atomic.Bool) {
 	c, err := smtp.Dial(address)
 	if err != nil {
 		return
@@ -44,7 +46,10 @@ func (d *posting) try(address string) {
 				return
 			}
 			if _, replied := errors.AsType[*textproto.Error](err); !replied {
-				d.uncertain++
+				d.uncertain = append(d.uncertain, err)
+				if killing.Load() {
+					d.mayRepeat++
+				}
 			}
 		}
 	}
@@ -74,6 +79,7 @@ func TestI1RollingRestart(t *testing.T) {
 	var mu sync.Mutex
 	var all []*posting
 	var senders sync.WaitGroup
+	var killing atomic.Bool
 	balancer, killer := smtptest.Chance(t), smtptest.Chance(t)
 	for range 3 {
 		senders.Go(func() {
@@ -88,7 +94,7 @@ func TestI1RollingRestart(t *testing.T) {
 				all = append(all, d)
 				mu.Unlock()
 				for began := time.Now(); !d.taken && d.refused == "" && time.Since(began) < patience; {
-					d.try(members[balancer.IntN(len(members))].smtp)
+					d.try(members[balancer.IntN(len(members))].smtp, &killing)
 				}
 			}
 		})
@@ -102,9 +108,7 @@ func TestI1RollingRestart(t *testing.T) {
 	for i := range pods {
 		restart(i, syscall.SIGTERM)
 	}
-	mu.Lock()
-	gentle := len(all)
-	mu.Unlock()
+	killing.Store(true)
 	for range 3 {
 		restart(killer.IntN(len(pods)), syscall.SIGKILL)
 	}
@@ -123,8 +127,8 @@ func TestI1RollingRestart(t *testing.T) {
 			t.Errorf("message %d was not taken: %s", i, d.refused)
 		case n == 0:
 			t.Errorf("message %d is lost", i)
-		case n > 1 && (i < gentle-3 || n > 1+d.uncertain):
-			t.Errorf("message %d: %d copies after %d attempts without a reply", i, n, d.uncertain)
+		case n > 1+d.mayRepeat:
+			t.Errorf("message %d of %d: %d copies; of the attempts without a reply, %v, %d may have met a kill", i, len(all), n, d.uncertain, d.mayRepeat)
 		}
 	}
 	if len(all) < 50 {
