@@ -57,3 +57,22 @@ func TestReleasedTurnsOfHeldMailOpen(t *testing.T) {
 	wantReleasedNotes(t, released.Ninth, &s.turns, func(w wait) string { return fmt.Sprint(w.turn, w.left, w.most, " ", w.hold) },
 		"1048579 0 1 70a5229fb63595c75c8bd969fdd24a80", "1048579 1 1 6068debea81bd750eeae44d32a289df8")
 }
+
+// Two senders each had a message held for one of two recipients, who was then excused from the wait for another size.
+// The second sender came with that size again, so the next wait binds.
+func TestReleasedExcusesAndBindingTurnsOpen(t *testing.T) {
+	const (
+		first  = "2d35bb2b6f97a5579621489bd485154dbfd423ecb7dff364491a35d4a85b3aa2v23097de6985c138a7315bcf0e0cdcc132"
+		second = "131541ba6b7333490121dfffc311e6a2add8486527df259b8da41fa4339b7d83v29237c0bd5a06f44c9316da7a876c3161"
+		again  = "c02da46746f66218acd8a3118d2255dcadd8486527df259b8da41fa4339b7d83v2a62f27ca92e23905ab2da9f3506d863a"
+	)
+	var s Server
+	s.initNotes()
+	wantReleasedNotes(t, released.Tenth, &s.turns, func(w wait) string { return fmt.Sprint(w.turn, w.left, w.most, w.binds, " ", w.hold) },
+		"0 0 0 false ",
+		"1048579 0 1 false "+first,
+		"1048579 1 1 false "+second,
+		"1048579 1 1 false "+first,
+		"1048579 1 1 false "+again,
+		"1048579 1 1 true "+again)
+}

@@ -255,3 +255,22 @@ func TestReleasedPodSearchesAKindAndErasesFindings(t *testing.T) {
 		t.Errorf("got the answer %q, want %q", got, want)
 	}
 }
+
+// The release erases the tenant school, of which the answering pod has a message.
+func TestReleasedPodErasesATenant(t *testing.T) {
+	call, answer := []byte(released.Tenth.Read(t, "calls/36-call")), []byte(released.Tenth.Read(t, "calls/36-answer"))
+	other := withSubject(2, "other", "dr@clinic.test")
+	other.Tenant = "clinic"
+	l := one(atNoon(), withSubject(1, "own", "ann@school.test"), other)
+	if got := l.answerErase(t.Context(), call); !slices.Equal(got, answer) {
+		t.Errorf("got the answer %q, want %q", got, answer)
+	}
+	if got := subjectsIn(t, l, Query{Owners: everybody}); !slices.Equal(got, []string{"", "other"}) {
+		t.Errorf("the subjects are %q, want only that of the other tenant", got)
+	}
+	logs, nodes := pods(atNoon(), "asking", "answering")
+	nodes[1].Handle(eraseCall, func(context.Context, []byte) []byte { return answer })
+	if changed, silent := logs[0].Erase(t.Context(), map[string]*Tenure{"tenant:school": nil}, false); !changed || len(silent) > 0 {
+		t.Errorf("after the release's answer, changed: %t, silent: %q", changed, silent)
+	}
+}

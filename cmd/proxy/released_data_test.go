@@ -48,6 +48,7 @@ func judgeByFeedAndModel(t *testing.T, r released.Release) {
 			released.Seventh: {"{fuzzy.campaign 2ba66bbbaac48709}", "{learned.score 0 of 320 good"},
 			released.Eighth:  {"{fuzzy.campaign 8e1032429b6304e5}", "{learned.score 0 of 320 good"},
 			released.Ninth:   {"{fuzzy.campaign 3e4f0a30352bf7f4}", "{learned.score 0 of 320 good"},
+			released.Tenth:   {"{fuzzy.campaign 1998e51a25477758}", "{learned.score 0 of 320 good"},
 		}[r] {
 			if !strings.Contains(fmt.Sprint(got.Findings), want) {
 				t.Errorf("got %v, want %s", got.Findings, want)

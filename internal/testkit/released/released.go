@@ -32,6 +32,7 @@ const (
 	Seventh Release = "8408f020"
 	Eighth  Release = "58c5d326"
 	Ninth   Release = "12bc94a6"
+	Tenth   Release = "51097c69"
 
 	// Trial has the samples that Third wrote for an installation without tenants. It has no tokens of its own.
 	Trial = Third + "/trial"
@@ -47,7 +48,7 @@ func Keys() seal.Keys { return seal.New([]byte("console-secret-of-the-released-s
 
 // Each runs f as a subtest for each release.
 func Each(t *testing.T, f func(t *testing.T, r Release)) {
-	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth} {
+	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth} {
 		t.Run(string(r), func(t *testing.T) { f(t, r) })
 	}
 }
@@ -121,6 +122,10 @@ type Tokens struct {
 	Returned     string            // a cookie of kim@back.test from after the return of that domain
 	ForReader    string            // a link from the digest of desk@school.test, which bea@school.test got
 	AfterSignOut string            // one from a digest that was due in the minute in which uma@school.test was signed out
+
+	// The tenth release has Ended, and these cookies from before their domains left the file.
+	Resumed   string // of kim@back.test, whose domain has returned
+	Suspended string // of kim@gone.test, whose domain is still away
 }
 
 // Bubble runs f in virtual time, from the moment when the samples were made, so that none has expired.
