@@ -40,3 +40,6 @@ func ShortenUnknownDelay(t testing.TB) { setUntilEnd(t, &unknownDelay, time.Mill
 
 // DoubtSooner has a slow server's reply in doubt after a 20th of the usual time, by setUntilEnd.
 func DoubtSooner(t testing.TB) { setUntilEnd(t, &impatience, 20*impatience) }
+
+// AwaitLateReplies waits until the late replies of servers have been noted. No session may be open.
+func (s *Server) AwaitLateReplies() { s.late.Wait() }

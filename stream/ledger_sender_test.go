@@ -38,7 +38,7 @@ func (h habit) size(l *letter) string {
 
 // attempt makes one attempt, in as many transactions as it needs. It ends early if the connection
 // breaks.
-func (h *house) attempt(t *testing.T, from string, l *letter, how habit) {
+func (h *sluice) attempt(t *testing.T, from string, l *letter, how habit) {
 	l.attempts++
 	l.isParted = l.isParted || len(l.left) > how.most
 	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, byte(how.net), 1)}}
@@ -62,7 +62,7 @@ func (h *house) attempt(t *testing.T, from string, l *letter, how habit) {
 	s.ask("QUIT")
 }
 
-func (h *house) transaction(s *senderSession, from string, l *letter, to []string, how habit) {
+func (h *sluice) transaction(s *senderSession, from string, l *letter, to []string, how habit) {
 	lines := []string{fmt.Sprintf("MAIL FROM:<%s> ENVID=%d%s", from, l.id, how.size(l))}
 	for _, who := range to {
 		lines = append(lines, "RCPT TO:<"+addressOf(who)+">")
