@@ -5,6 +5,7 @@ package stream_test
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -126,4 +127,34 @@ func TestEximBouncesOnlyWhoIsRefused(t *testing.T) {
 	if have := counts(server.Copies()); !maps.Equal(have, map[string]int{"b@y.test": 1, "c@y.test": 1}) {
 		t.Errorf("copies: %v", have)
 	}
+}
+
+// The replies to 100 pipelined recipients are more than Exim reads at once.
+func TestEximSendsCircularUnderTLS(t *testing.T) {
+	t.Parallel()
+	send := func(t *testing.T, s *sluice, server *smtptest.Server, domain string) {
+		want := map[string]int{}
+		for i := range 100 {
+			want[fmt.Sprintf("p%d@%s", i, domain)] = 1
+		}
+		sender := smtptest.StartExim(t, smtptest.EximOptions{Relay: s.addr})
+		submit(t, sender.Addr, agenda+strings.Repeat("0123456789\r\n", 1700), slices.Collect(maps.Keys(want))...)
+		smtptest.Await(t, promiseGuard, "end of the delivery", func() bool { return strings.Contains(sender.Log(), " Completed") })
+		if records := s.records(1); len(records) != 1 || records[0].Code != 250 || records[0].TLS == "" {
+			t.Errorf("%d attempts, the first with the reply %d and TLS %q", len(records), records[0].Code, records[0].TLS)
+		}
+		if got := copies(server); !maps.Equal(got, want) {
+			t.Errorf("copies: %v", got)
+		}
+	}
+	t.Run("incoming", func(t *testing.T) {
+		t.Parallel()
+		s := startSluice(t, startServer(t, acceptVerbosely), listenTLS(false))
+		send(t, s, s.up, "y.test")
+	})
+	t.Run("outgoing", func(t *testing.T) {
+		t.Parallel()
+		h := startSmartHost(t, acceptVerbosely, withSettings(func(s *policy.Settings) { s.Relay.Clients[0].Networks = hostOnly("127.0.0.1") }))
+		send(t, h.sluice, h.far, "far.test")
+	})
 }

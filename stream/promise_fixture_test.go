@@ -275,6 +275,7 @@ func stripTrace(t testing.TB, b []byte) []byte {
 func listenTLS(implicit bool) func(*config) {
 	return func(c *config) {
 		cfg := smtptest.TheCA().ServerConfig("mx.test")
+		cfg.DynamicRecordSizingDisabled = true // as in the program
 		c.Listener.TLS = func() *tls.Config { return cfg }
 		c.Listener.Implicit = implicit
 	}
