@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 
 	"sluice/internal/testkit/smtptest"
@@ -20,7 +21,7 @@ func TestI7ClosedBehindHAProxy(t *testing.T) {
 	closed := regexp.MustCompile(fmt.Sprintf(`: 0100007F:%04X \S+ %02X `, netip.MustParseAddrPort(s.addr).Port(), closeWait))
 	s.addr = smtptest.StartHAProxy(t, s.addr, "send-proxy-v2")
 	c := s.dial()
-	s.leaveBeforeReply(h, c, shortMessage, []string{"b@y.test"}, func() {
+	s.leaveBeforeReply(h, c, queuedMessage, []string{"b@y.test"}, func() {
 		s.awaitSessions(1) // the test of whether HAProxy listens is over
 		c.Close()
 		smtptest.Await(t, smtptest.Patience, "HAProxy to pass the close on", func() bool {
@@ -28,6 +29,25 @@ func TestI7ClosedBehindHAProxy(t *testing.T) {
 			return closed.Match(sockets)
 		})
 	})
-	wantReply(t, s.offer(shortMessage, "b@y.test"), "250")
+	wantReply(t, s.offer(queuedMessage, "b@y.test"), "250")
+	s.messages(1)
+}
+
+// Postfix stops waiting for the reply to the end of data, and its queue tries again.
+func TestI7PostfixLosesTheReply(t *testing.T) {
+	t.Parallel()
+	h, up := startHeld(t)
+	s := startSluice(t, up)
+	confirm := make(chan struct{})
+	h.set(func(smtptest.Command) smtptest.Answer { return smtptest.Answer{Wait: confirm} })
+	sender := startSender(t, s.addr, map[string]string{"smtp_data_done_timeout": "12s"}) // the reply is in doubt after 10 s
+	submit(t, sender.Addr, shortMessage, "b@y.test")
+	<-h.ends
+	smtptest.Await(t, promiseGuard, "retry", func() bool { return strings.Contains(sender.Log(), "451 4.4.2") })
+	close(confirm)
+	sender.AwaitQuiet()
+	if bounced := sender.Bounced(); len(bounced) > 0 {
+		t.Errorf("bounces: %v", bounced)
+	}
 	s.messages(1)
 }

@@ -2,8 +2,10 @@ package stream_test
 
 import (
 	"cmp"
+	"context"
 	"net"
 	"slices"
+	"strings"
 	"testing"
 
 	"sluice/filter"
@@ -29,26 +31,93 @@ func (s *sluice) leaveBeforeReply(h *heldServer, c *smtptest.Client, content str
 	s.awaitSessions(0)
 }
 
-// A balancer passes on that the sender has closed, and still acknowledges the reply. Exim looks the same,
-// but for its QUIT, and does read the reply.
+// queuedMessage comes from a server, and shortMessage from a program.
+const queuedMessage = "Received: by x.test; Mon, 4 Jan 2027 06:00:00 +0000\r\n" + shortMessage
+
+// A balancer passes on that a server has closed, and still acknowledges the reply. Exim looks the same,
+// but for its QUIT, and does read the reply. So may a program, without QUIT.
 func TestI7ClosedBeforeTheReply(t *testing.T) {
-	for last, copies := range map[string]int{"": 1, "QUIT\r\n": 2, "RSET\r\nQUIT\r\n": 2} {
+	for name, sender := range map[string]struct {
+		content, last string
+		copies        int
+	}{
+		"server":                {queuedMessage, "", 1},
+		"signing server":        {"DKIM-Signature: v=1\r\n" + shortMessage, "", 1},
+		"server, QUIT":          {queuedMessage, "QUIT\r\n", 2},
+		"server, RSET and QUIT": {queuedMessage, "RSET\r\nQUIT\r\n", 2},
+		"program":               {shortMessage, "", 2},
+		"program, QUIT":         {shortMessage, "QUIT\r\n", 2},
+	} {
 		h, up := startHeld(t)
 		s := startSluice(t, up)
 		c := s.dial()
-		s.leaveBeforeReply(h, c, shortMessage, []string{"b@y.test"}, func() {
-			c.Write(last)
+		s.leaveBeforeReply(h, c, sender.content, []string{"b@y.test"}, func() {
+			c.Write(sender.last)
 			if err := c.Conn().(*net.TCPConn).CloseWrite(); err != nil {
 				t.Fatal(err)
 			}
 		})
 		for more := range 2 { // the second is sent on purpose
-			wantReply(t, s.offer(shortMessage, "b@y.test"), "250")
-			if got := len(up.Messages()); got != copies+more {
-				t.Errorf("closed after %q: %d copies, want %d", last, got, copies+more)
+			wantReply(t, s.offer(sender.content, "b@y.test"), "250")
+			if got := len(up.Messages()); got != sender.copies+more {
+				t.Errorf("%s: %d copies, want %d", name, got, sender.copies+more)
 			}
 		}
 	}
+}
+
+// A program's reset can overtake its acknowledgement of a 250 that it has read.
+func TestI1ProgramGetsADeliveryForEach250(t *testing.T) {
+	for _, last := range []string{"", "QUIT\r\n"} {
+		s := startSluice(t, startServer(t, nil))
+		const repetitions = 6
+		for range repetitions {
+			c := s.dial()
+			c.Envelope("a@x.test", "b@y.test")
+			wantReply(t, c.Do("DATA"), "354")
+			c.Write(shortMessage + ".\r\n" + last)
+			c.Want("250 *")
+			c.Reset()
+			s.awaitSessions(0)
+		}
+		if got := len(s.up.Messages()); got != repetitions {
+			t.Errorf("with %q behind the data: %d copies, want %d", last, got, repetitions)
+		}
+	}
+}
+
+func TestI7ProgramGivesUpOnASlowServer(t *testing.T) {
+	for _, last := range []string{"", "QUIT\r\n"} {
+		h, up := startHeld(t)
+		s := startSluice(t, up)
+		c := s.dial()
+		s.leaveBeforeReply(h, c, shortMessage, []string{"b@y.test"}, func() {
+			c.Write(last)
+			c.Close()
+		})
+		wantReply(t, s.offer(shortMessage, "b@y.test"), "250")
+		s.messages(1)
+	}
+}
+
+// Our own mail has no Received field, and its session cannot see that Send has given up.
+func TestI7SendGivesUpOnASlowServer(t *testing.T) {
+	h, up := startHeld(t)
+	s := startSluice(t, up)
+	ctx, giveUp := context.WithCancel(t.Context())
+	confirm := make(chan struct{})
+	h.set(func(smtptest.Command) smtptest.Answer {
+		giveUp()
+		return smtptest.Answer{Wait: confirm}
+	})
+	first, _ := s.server.Send(ctx, sendingTo(strings.NewReader(shortMessage), "b"))
+	close(confirm)
+	s.awaitSessions(0)
+	second, _ := s.server.Send(t.Context(), sendingTo(strings.NewReader(shortMessage), "b"))
+	if first[0].Class() != 4 || second[0].Class() != 2 {
+		t.Errorf("got %v, and then %v", first, second)
+	}
+	s.messages(1)
 }
 
 // The record of a retry says where each name's copy has gone, and lists none in the quarantine again.
