@@ -109,3 +109,11 @@ func TestCIGoesOnAfterAFailureAndTakesStages(t *testing.T) {
 	c.want("BROKEN=test "+run+" slow", 0, `made slow\n +\d+ s  slow\n\d+ s in all\n`)
 	c.want(run+" test fuzz", 2, `There is no stage "fuzz".*\n`)
 }
+
+func TestCITakesANewerGoOnlyForTheRaceDetector(t *testing.T) {
+	c := newCheckout(t)
+	c.write("tools/make", "#!/bin/sh\necho made $*")
+	c.write("tools/apt-get", "#!/bin/sh\n")
+	const newer = ` GOTOOLCHAIN=go1\.27\.\d+\n`
+	c.want(`PATH=$PWD/tools:$PATH .ci/run test race`, 0, `made test\nmade race`+newer+`made race-compile`+newer+`(?s:.*)`)
+}
