@@ -3,10 +3,13 @@ package stream_test
 import (
 	"cmp"
 	"context"
+	"math"
 	"net"
 	"slices"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"sluice/filter"
 	"sluice/filter/literal"
@@ -18,17 +21,24 @@ import (
 // leaveBeforeReply sends a message, and calls leave while the first server has yet to confirm it.
 func (s *sluice) leaveBeforeReply(h *heldServer, c *smtptest.Client, content string, to []string, leave func()) {
 	s.t.Helper()
-	confirm := make(chan struct{})
-	h.set(func(smtptest.Command) smtptest.Answer { return smtptest.Answer{Wait: confirm} })
+	confirm := s.sendUnconfirmed(h, c, content, to...)
+	leave()
+	confirm()
+	s.awaitSessions(0)
+}
+
+// sendUnconfirmed sends a message, to which the first server replies when confirm is called.
+func (s *sluice) sendUnconfirmed(h *heldServer, c *smtptest.Client, content string, to ...string) (confirm func()) {
+	s.t.Helper()
+	confirmed := make(chan struct{})
+	h.set(func(smtptest.Command) smtptest.Answer { return smtptest.Answer{Wait: confirmed} })
 	c.Envelope("a@x.test", to...)
 	c.Send("DATA")
 	c.Want("354 *")
 	c.Write(content + ".\r\n")
 	<-h.ends
-	leave()
 	h.set(nil)
-	close(confirm)
-	s.awaitSessions(0)
+	return func() { close(confirmed) }
 }
 
 // queuedMessage comes from a server, and shortMessage from a program.
@@ -84,6 +94,48 @@ func TestI1ProgramGetsADeliveryForEach250(t *testing.T) {
 			t.Errorf("with %q behind the data: %d copies, want %d", last, got, repetitions)
 		}
 	}
+}
+
+// On a real network, the acknowledgement of a program that has closed its side comes after the session's last read.
+func TestI1HalfClosedProgramAcknowledgesLate(t *testing.T) {
+	smtptest.Long(t)
+	for _, last := range []string{"", "QUIT\r\n"} {
+		h, up := startHeld(t)
+		s := startSluice(t, up)
+		c := s.dial()
+		confirm := s.sendUnconfirmed(h, c, shortMessage, "b@y.test")
+		c.Write(last)
+		c.HalfClose()
+		resume := dropPackets(t, c.Conn().(*net.TCPConn))
+		confirm()
+		s.records(1) // the reply has been written
+		resume()
+		c.Want("250 *")
+		s.awaitSessions(0)
+		wantReply(t, s.offer(shortMessage, "b@y.test"), "250")
+		if got := len(up.Messages()); got != 2 {
+			t.Errorf("with %q behind the data: %d copies, want 2", last, got)
+		}
+	}
+}
+
+// dropPackets lets nothing reach c until resume is called. TCP then sends it again.
+func dropPackets(t *testing.T, c *net.TCPConn) (resume func()) {
+	raw, err := c.SyscallConn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	keepOctets := func(n uint32) {
+		program := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: n}}
+		closed := raw.Control(func(fd uintptr) {
+			err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &program)
+		})
+		if err := cmp.Or(closed, err); err != nil {
+			t.Fatal(err)
+		}
+	}
+	keepOctets(0)
+	return func() { keepOctets(math.MaxUint32) }
 }
 
 func TestI7ProgramGivesUpOnASlowServer(t *testing.T) {

@@ -94,6 +94,23 @@ func (c *Conn) ShutdownWrite() {
 	}
 }
 
+// acknowledgementPoll is how often AwaitAcknowledgement asks TCP, which wakes nobody for that: every 10 ms.
+const acknowledgementPoll = 10 * time.Millisecond
+
+// AwaitAcknowledgement waits until the peer's TCP has acknowledged all that was written, or has reset
+// the connection. Nothing may be written afterwards.
+func (c *Conn) AwaitAcknowledgement(deadline time.Time) {
+	if c.tls == nil {
+		c.ShutdownWrite() // a FIN hastens it, whereas close_notify can draw a reset from a peer that has read the rest
+	}
+	for time.Now().Before(deadline) && c.isConnected() {
+		if yes, known := c.Acknowledged(c.written); yes || !known {
+			return
+		}
+		time.Sleep(acknowledgementPoll)
+	}
+}
+
 // CloseNotify closes the connection properly: under TLS it sends close_notify if the socket has
 // room for it. Close sends none, so that no peer takes an aborted message for a complete one.
 func (c *Conn) CloseNotify() error {

@@ -366,3 +366,14 @@ func (s *socket) Acknowledged(n int64) (yes, known bool) {
 	}
 	return s.acked >= n, true
 }
+
+// isConnected reports whether TCP still has the connection. After the peer's FIN, a read does not tell.
+func (s *socket) isConnected() (is bool) {
+	if s.raw != nil {
+		_ = s.raw.Control(func(fd uintptr) { // fails only if the socket is closed
+			_, err := syscall.Getpeername(int(fd))
+			is = err == nil
+		})
+	}
+	return is
+}
