@@ -62,7 +62,7 @@ test: ## the tests that need only Go, but for the slow ones: before a merge
 slow: ## long runs of seeds and cases, tests that compile programs, and counts of allocations
 	@.ci/test slow
 
-race: ## test, and the slow tests about concurrency, with the race detector, in the packages that start goroutines; needs a C compiler
+race: ## test, and the slow tests about concurrency, with the race detector, in the packages with goroutines or virtual time; needs a C compiler
 	@.ci/test race
 
 race-compile: ## only compile for "make race"
