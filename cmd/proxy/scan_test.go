@@ -344,7 +344,9 @@ func keys[V any](m map[string]V) (names []string) {
 
 // The tree of parts is printed as an operator reads it.
 func TestScanTree(t *testing.T) {
-	inner := attached("docs.zip", "application/zip", zipped(t, "invoice.pdf", []byte(aPDF)))
+	// Go 1.27 leaves so short a file uncompressed, and the archive would then be a PDF document too.
+	padded := aPDF + strings.Repeat("\n", 500)
+	inner := attached("docs.zip", "application/zip", zipped(t, "invoice.pdf", []byte(padded)))
 	nested := scanned("Content-Type: multipart/mixed; boundary=o\r\n\r\n--o\r\n\r\nForwarded.\r\n--o\r\nContent-Type: message/rfc822\r\n\r\n" +
 		inner + "\r\n--o--\r\n")
 	exe := attached("photo.jpg\xe2\x80\xae.exe", "image/jpeg", aPE)
@@ -362,7 +364,7 @@ nested: deliver, score 0.0
     2          message/rfc822, multipart/mixed
       2.1      text/plain                       13 B
       2.2      application/zip                  NNN      "docs.zip"
-        2.2/1  pdf                              125 B   "invoice.pdf"
+        2.2/1  pdf                              625 B   "invoice.pdf"
 
 `},
 		{"exe", `
