@@ -294,8 +294,9 @@ func TestNewSecret(t *testing.T) {
 		for _, secrets := range [][][]byte{{old, new}, {new, old}, {new}} {
 			for range 3 {
 				time.Sleep(time.Minute)
-				w.pods[0].stop()
-				<-w.pods[0].done
+				oldest := w.pods[0]
+				oldest.stop()
+				<-oldest.done
 				w.add(func(c *Config) { c.Secrets = secrets })
 				w.ready()
 				for _, p := range w.pods {

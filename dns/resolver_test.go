@@ -132,10 +132,13 @@ func TestSilentServer(t *testing.T) {
 		r := New(Settings{Servers: []string{"a", "b", "c"}})
 		defer r.Close()
 		answer := tableOf(t, "x.test. 0 IN A 192.0.2.1")
+		var mu sync.Mutex // guards asked while attempts overlap
 		var asked []string
 		var dead, refusing string
 		r.attempt = func(ctx context.Context, server string, q question) (*dns.Msg, *net.DNSError) {
+			mu.Lock()
 			asked = append(asked, server)
+			mu.Unlock()
 			switch {
 			case strings.Contains(dead, server):
 				return silent(ctx, server, q)
@@ -162,10 +165,11 @@ func TestSilentServer(t *testing.T) {
 			r.cache.clear()
 			dead, refusing, asked = tt.dead, tt.refusing, nil
 			began := time.Now()
-			if got := shown(r.LookupList(t.Context(), "x.test")); got != tt.want || time.Since(began) != tt.took || strings.Join(asked, " ") != tt.asked {
+			got := shown(r.LookupList(t.Context(), "x.test"))
+			synctest.Wait()
+			if got != tt.want || time.Since(began) != tt.took || strings.Join(asked, " ") != tt.asked {
 				t.Errorf("%+v: %s after %v, asked %v", tt, got, time.Since(began), asked)
 			}
-			synctest.Wait()
 		}
 		time.Sleep(leaderSpan)
 		r.cache.clear()

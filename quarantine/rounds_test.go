@@ -241,10 +241,10 @@ func TestRoundsAtOnce(t *testing.T) {
 func TestPodKilledBetween(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, w *world) {
 		w.pods = []string{"pod-1", "pod-2"}
+		w.slow = time.Second
 		stop := w.start("pod-1")
 		w.start("pod-2")
 		all := w.hold100("offer", "")
-		w.slow = time.Second
 		until(t, "1 08:00")
 		time.Sleep(3500 * time.Millisecond)
 		w.mu.Lock()

@@ -69,8 +69,8 @@ func (w *vaultFleet) open(s store.Store, behind time.Duration) *vault.Vault {
 var subjectPattern = regexp.MustCompile(`subject-[0-9]+`)
 
 // start runs a pod that reaches the vault through a store. survey has that vault make one, as it does now and then.
-func (w *vaultFleet) start(name string, s store.Store) (p *fleetPod, survey func()) {
-	p = w.join(name)
+func (w *vaultFleet) start(name string, s store.Store) (_ *fleetPod, survey func()) {
+	p := w.join(name)
 	v, c := w.open(gate{Store: s, closed: &p.dead}, 0), p.config()
 	c.Vault = vaultaccess.Wrap(&vaultaccess.Access{Shelves: v, TenantOf: func(string) (string, bool) { return "school", true }})
 	c.Deliver = func(ctx context.Context, from, to policy.Mailbox, message []byte) wire.Reply {

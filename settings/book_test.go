@@ -226,8 +226,8 @@ func TestStoresDownAtStart(t *testing.T) {
 		}
 		s.set(nil)
 		time.Sleep(7 * time.Second)
-		if p.changed != 1 || p.settingsOf(newBaseline(file())).Soft {
-			t.Errorf("refusals are still temporary; told %d times that this is over", p.changed)
+		if p.changed.Load() != 1 || p.settingsOf(newBaseline(file())).Soft {
+			t.Errorf("refusals are still temporary; told %d times that this is over", p.changed.Load())
 		}
 		if p.Incomplete() || p.has(1) != 1 {
 			t.Error("the records are not there, though the store is")
@@ -264,14 +264,14 @@ func TestPodThatHearsNothing(t *testing.T) {
 					w = newWorld(t, newFaulty("one"))
 				}
 				pods := w.grow(3)
-				pods[2].cut = true
+				pods[2].cut.Store(true)
 				began := time.Now()
 				pods[0].Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test"))
 				if took := time.Since(began); took > 1100*time.Millisecond {
 					t.Errorf("one pod that does not answer keeps a person waiting for %v", took)
 				}
 				if stores == 0 {
-					pods[2].cut = false
+					pods[2].cut.Store(false)
 				}
 				time.Sleep(2 * time.Minute)
 				if pods[2].has(1) != 1 {
@@ -387,17 +387,17 @@ func TestExpiry(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		if p.changed != 1 {
-			t.Errorf("told %d times of a change", p.changed)
+		if p.changed.Load() != 1 {
+			t.Errorf("told %d times of a change", p.changed.Load())
 		}
 		p.Policy(file())
 		time.Sleep(59 * time.Minute)
-		if p.changed != 1 {
+		if p.changed.Load() != 1 {
 			t.Error("told of a change too early")
 		}
 		time.Sleep(2 * time.Minute)
-		if p.changed != 2 || len(p.parts(p.laidOwners(), nil, nil)) != 0 {
-			t.Errorf("told %d times; the entry is still in force", p.changed)
+		if p.changed.Load() != 2 || len(p.parts(p.laidOwners(), nil, nil)) != 0 {
+			t.Errorf("told %d times; the entry is still in force", p.changed.Load())
 		}
 	})
 }
@@ -409,8 +409,8 @@ func TestReadyMeansInForce(t *testing.T) {
 		p := w.grow(1)[0]
 		p.Put(t.Context(), "it", allow("school.test", "y.test"))
 		p.kill()
+		w.changeTime = 5 * time.Second
 		p = w.add(0)
-		p.slow = 5 * time.Second
 		time.Sleep(4 * time.Second)
 		if p.Incomplete() || p.Book.Ready() == nil {
 			t.Error("ready before the records are in force")

@@ -155,7 +155,7 @@ func TestOneDomainOneTenant(t *testing.T) {
 			}
 		}
 
-		pods[0].cut = true // both tenants believe for a while that the domain is theirs
+		pods[0].cut.Store(true) // both tenants believe for a while that the domain is theirs
 		saveAll(t, pods[0].Book, newTenant("loser", "cut.test")...)
 		saveAll(t, pods[1].Book, newTenant("winner", "cut.test")...)
 		saveAll(t, pods[0].Book, Change{Owner: "cut.test", Kind: Servers, Value: "mx.loser.test:25"})
@@ -180,7 +180,7 @@ func TestLosersLateSettingsAreRemoved(t *testing.T) {
 			smtptest.Bubble(t, func(t *testing.T) {
 				store := newFaulty("a")
 				pods := newWorld(t, store).grow(2)
-				pods[0].cut = true
+				pods[0].cut.Store(true)
 				readable := time.Now().Add(settled) // no pod knows of the contest before
 				saveAll(t, pods[0].Book, newTenant("loser", "cut.test")...)
 				saveAll(t, pods[1].Book, newTenant("winner", "cut.test")...)
@@ -242,7 +242,7 @@ func TestUnawarePods(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		pods := newWorld(t).grow(4)
 		pods[1].handlers[provisionCall] = func(context.Context, []byte) []byte { return nil }
-		pods[2].cut = true
+		pods[2].cut.Store(true)
 		var asking sync.WaitGroup
 		for range 20 {
 			asking.Go(func() {

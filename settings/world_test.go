@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,6 +26,7 @@ type world struct {
 
 	takesOver          bool          // for pods that are added
 	joinTime, deafTime time.Duration // likewise; see pod.joins and pod.hears
+	changeTime         time.Duration // likewise; see pod.slow
 
 	mu   sync.Mutex // guards pods
 	pods []*pod
@@ -36,12 +38,12 @@ type pod struct {
 	world    *world
 	name     string
 	late     time.Duration // its clock is wrong by that
-	cut      bool          // it hears nothing, and nobody hears it
+	cut      atomic.Bool   // it hears nothing, and nobody hears it
 	handlers map[byte]func(context.Context, []byte) []byte
 	stop     context.CancelFunc
 	done     chan struct{}
 	slow     time.Duration // how long it takes to put changes in force
-	changed  int
+	changed  atomic.Int32
 	joins    time.Time // until then it knows no other pod
 	hears    time.Time // until then none answers it
 }
@@ -69,10 +71,11 @@ func (w *world) add(late time.Duration) *pod {
 	p := &pod{world: w, name: fmt.Sprint("pod", len(w.pods), time.Now().UnixNano()), late: late, done: make(chan struct{}),
 		handlers: map[byte]func(context.Context, []byte) []byte{}}
 	p.joins, p.hears = time.Now().Add(w.joinTime), time.Now().Add(w.deafTime)
+	p.slow = w.changeTime
 	p.Book = Open(Config{
 		Stores: w.stores, Keys: w.keys, Pods: p, Log: slog.New(slog.DiscardHandler), TakesOver: w.takesOver,
 		Now:     func() time.Time { return time.Now().Add(p.late) },
-		Changed: func() { time.Sleep(p.slow); p.changed++ },
+		Changed: func() { time.Sleep(p.slow); p.changed.Add(1) },
 	})
 	w.pods = append(w.pods, p)
 	ctx, stop := context.WithCancel(context.Background())
@@ -123,7 +126,7 @@ func (p *pod) Call(ctx context.Context, kind byte, body []byte, to ...string) it
 				continue
 			}
 			var answer []byte
-			if !other.cut && !p.cut && !time.Now().Before(p.hears) {
+			if !other.cut.Load() && !p.cut.Load() && !time.Now().Before(p.hears) {
 				time.Sleep(5 * time.Millisecond)
 				answer = other.handlers[kind](ctx, slices.Clone(body))
 			}

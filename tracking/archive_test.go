@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,7 +19,7 @@ import (
 // A shelf is a Store with faults.
 type shelf struct {
 	*storetest.Memory
-	gone bool          // it answers nothing but errors
+	gone atomic.Bool   // it answers nothing but errors
 	slow time.Duration // how long it takes for an object
 }
 
@@ -27,14 +28,14 @@ func newShelf() *shelf { return &shelf{Memory: storetest.NewMemory("eu")} }
 var errGone = errors.New("gone")
 
 func (s *shelf) Put(ctx context.Context, name string, data []byte) error {
-	if s.gone {
+	if s.gone.Load() {
 		return errGone
 	}
 	return s.Memory.Put(ctx, name, data)
 }
 
 func (s *shelf) List(ctx context.Context, prefix, after string) ([]string, error) {
-	if s.gone {
+	if s.gone.Load() {
 		return nil, errGone
 	}
 	return s.Memory.List(ctx, prefix, after)
@@ -158,7 +159,7 @@ func TestStoreForgets(t *testing.T) {
 // While a store is gone, memory is searched as usual, the store is named, and nothing is lost.
 func TestStoreGone(t *testing.T) {
 	s := newShelf()
-	s.gone = true
+	s.gone.Store(true)
 	c := clock{at: noon}
 	l := archived(s, &c, "one")
 	want := fill(l, 0, 12_000)
@@ -167,7 +168,7 @@ func TestStoreGone(t *testing.T) {
 	if err != nil || len(r.Mail) != 1 || len(r.Pods) != 2 || r.Pods[1] != (Pod{Name: "eu"}) {
 		t.Errorf("%+v, %v", r, err)
 	}
-	s.gone = false
+	s.gone.Store(false)
 	flush(t, l)
 	if n := len(s.names(t)); n != 3 {
 		t.Errorf("%d objects are stored later, want 3", n)
@@ -204,7 +205,7 @@ func TestSlowStore(t *testing.T) {
 func TestRun(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		s := newShelf()
-		s.gone = true
+		s.gone.Store(true)
 		c := clock{at: noon}
 		l := archived(s, &c, "one")
 		ctx, cancel := context.WithCancel(t.Context())
@@ -218,7 +219,7 @@ func TestRun(t *testing.T) {
 		if n := stored(); n != 0 {
 			t.Errorf("%d objects in a store that is gone", n)
 		}
-		s.gone = false
+		s.gone.Store(false)
 		time.Sleep(flushEvery)
 		if n := stored(); n != 1 {
 			t.Errorf("%d segments after some seconds, want 1", n)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -145,17 +146,17 @@ func TestCareSchedule(t *testing.T) {
 		w.runPod(w.Vault)
 		time.Sleep(time.Second)
 		w.runPod(other)
-		var began []string
+		var began atomic.Int32
 		w.b.Set(func(_ context.Context, op, name string) error {
 			if op == "put" && strings.HasSuffix(name, careBegun) {
-				began = append(began, name)
+				began.Add(1)
 			}
 			return nil
 		})
 		pass := func(d time.Duration) int {
-			began = nil
+			began.Store(0)
 			time.Sleep(d)
-			return len(began)
+			return int(began.Load())
 		}
 		w.want("runs in three days", pass(3*oneDay-time.Hour), 3)
 		w.want("runs on the fourth", pass(3*time.Hour), 1)

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"io"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -218,10 +219,19 @@ func TestMemory(t *testing.T) {
 				t.Fatal("none, though it was free")
 			}
 		}
+		var mu sync.Mutex // guards order
 		var order []string
+		served := func() []string {
+			mu.Lock()
+			defer mu.Unlock()
+			return slices.Clone(order)
+		}
 		ask := func(net string, n int64) {
 			go func() {
-				if _, ok := m.take(net, n, 0, maxWait); ok {
+				_, ok := m.take(net, n, 0, maxWait)
+				mu.Lock()
+				defer mu.Unlock()
+				if ok {
 					order = append(order, net)
 				} else {
 					order = append(order, "not "+net)
@@ -236,21 +246,21 @@ func TestMemory(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		m.give("a", 30)
 		synctest.Wait()
-		if !slices.Equal(order, []string{"c"}) && !slices.Equal(order, []string{"c", "d"}) {
-			t.Errorf("served %v", order)
+		if !slices.Equal(served(), []string{"c"}) && !slices.Equal(served(), []string{"c", "d"}) {
+			t.Errorf("served %v", served())
 		}
 		m.give("c", 40)
 		synctest.Wait()
 		m.give("a", 5)
 		time.Sleep(4999 * time.Millisecond)
 		synctest.Wait()
-		if slices.Contains(order, "not b") {
+		if slices.Contains(served(), "not b") {
 			t.Error("gave up early")
 		}
 		time.Sleep(time.Millisecond)
 		synctest.Wait()
-		if !slices.Equal(order, []string{"c", "d", "a", "not b"}) {
-			t.Errorf("served %v", order)
+		if !slices.Equal(served(), []string{"c", "d", "a", "not b"}) {
+			t.Errorf("served %v", served())
 		}
 		m.give("a", 65)
 		m.give("b", 30)

@@ -61,6 +61,7 @@ func TestWhoGivesWay(t *testing.T) {
 	} {
 		smtptest.Bubble(t, func(t *testing.T) {
 			m := NewMemory(100 << 20)
+			var mu sync.Mutex // guards got
 			got := make([]string, len(messages))
 			var senders sync.WaitGroup
 			for i, c := range messages {
@@ -68,7 +69,10 @@ func TestWhoGivesWay(t *testing.T) {
 				b.reserve(c.held << 20)
 				senders.Go(func() {
 					time.Sleep(time.Duration(i + 1))
-					if b.reserve(c.more << 20) {
+					served := b.reserve(c.more << 20)
+					mu.Lock()
+					defer mu.Unlock()
+					if served {
 						got[i] = "served"
 					} else if b.end.Class == Strained {
 						got[i] = "deferred"
@@ -78,11 +82,13 @@ func TestWhoGivesWay(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 			synctest.Wait()
+			mu.Lock()
 			for i, c := range messages {
 				if got[i] != c.want {
 					t.Errorf("%s: %+v: %q", name, c, got[i])
 				}
 			}
+			mu.Unlock()
 			senders.Wait()
 		})
 	}

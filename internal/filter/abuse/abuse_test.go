@@ -111,12 +111,12 @@ func TestUnknownRecipientsSuspend(t *testing.T) {
 		p, q, third := w.start(), w.start(), w.start()
 		p.send(bea, slices.Concat(w.some(29, "gone"), w.some(71, "p")), 100, "")
 		p.send("", w.some(50, "gone"), 50, "")
-		for range 2 {
+		for round := range 2 {
 			p.send(ann, w.some(10, "gone"), 10, "") // neither has enough, and both find out at once
 			q.send(ann, w.some(10, "gone"), 10, "")
 			pass(time.Second)
 			third.send(ann, w.some(1, "p"), 0, byUnknown)
-			w.wantLetters(len(w.letters)+1, "Subject: Outgoing mail of ann@school.test is suspended", "20 of its 20", "resume ann@school.test")
+			w.wantLetters(round+1, "Subject: Outgoing mail of ann@school.test is suspended", "20 of its 20", "resume ann@school.test")
 			if all := q.List(); len(all) != 1 || all[0].Address != ann || q.Unshared() != 0 {
 				t.Fatalf("%+v", all)
 			}
