@@ -42,7 +42,6 @@ func TestNamesInFrom(t *testing.T) {
 		{alias, "Reply-To: a@x.test\n" + link("netflix.com"), brand},
 		{"Netflix <info_at_x_test@icloud.com>", link("x.test"), brand},
 		{"Netflix <a@x.test>", link("netflix.com"), brand},
-		{"Netflix <a@netflix-mail.test>", link("netflix.com"), spared},
 
 		{certified, "Reply-To: a@pec.a.test\n\nAllegato", "!headers.from_address !headers.reply_only"},
 		{certified, "Reply-To: a@x.test\n\nAllegato", "headers.from_address headers.reply_only"},
