@@ -59,7 +59,7 @@ func TestScamThroughService(t *testing.T) {
 						t.Errorf("pod %d, another request from %s: %q", i, from, got)
 					}
 					want := c.want
-					if c.way == "receipt" && from == "sign.test" {
+					if want == "similar" && from == "sign.test" {
 						want = "" // it may as well be an issue of a newsletter, which colleagues want
 					}
 					if got, _ := pod.send(from, request("Accounts", 10)); got != want {
