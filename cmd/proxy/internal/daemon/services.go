@@ -170,6 +170,9 @@ func (p *Proxy) use(conf site.Config) (state *site.State, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if p.site.State() != nil {
+		p.site.Refresh() // or services would take people's latest changes for the file's
+	}
 	err = p.site.Use(conf, chains, func(next *site.State) {
 		for _, s := range p.services {
 			if s.apply != nil {

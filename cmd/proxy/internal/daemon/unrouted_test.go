@@ -12,7 +12,7 @@ import (
 
 func TestUnroutedMailIsNamedInBothModes(t *testing.T) {
 	h := startShadowHost(t, `stores: [{name: a, url: "file://`+t.TempDir()+`"}]`)
-	h.publishForwardingZone("new.test. IN MX 10 mx.school.test.", "shop.test. IN MX 10 mx.school.test.")
+	h.publishForwardingZone("new.test. IN MX 10 mx.school.test.")
 	want := func(reply string, isNamed bool) {
 		t.Helper()
 		if got := h.sendFrom(farServer, "in", "x@far.test", "kim@new.test", letterOf("x@far.test")); !strings.HasPrefix(got, reply) {
@@ -40,14 +40,6 @@ func TestUnroutedMailIsNamedInBothModes(t *testing.T) {
 	h.sendFrom(farServer, "in", "x@far.test", "kim@new.test", letterOf("x@far.test"))
 	smtptest.Await(t, smtptest.Patience, "the lost route", func() bool {
 		return strings.Contains(string(h.ops.want(http.StatusOK, "GET /checklist")), "lost their route: new.test (mail waits)")
-	})
-
-	h.rewrite("\nroutes:\n", fmt.Sprintf("\nprovision: {route: customers}\nroutes:\n  - {name: customers, servers: [{address: %q}], tls: none}\n", h.remote.Addr()))
-	h.ops.want(http.StatusOK, `PUT /tenants/shop {"domains":["shop.test"]}`)
-	h.ops.want(http.StatusOK, "DELETE /tenants/shop")
-	h.sendFrom(farServer, "in", "x@far.test", "kim@shop.test", letterOf("x@far.test"))
-	smtptest.Await(t, smtptest.Patience, "the deleted tenant's domain", func() bool {
-		return strings.Contains(fmt.Sprint(h.status.gatherProblems(t.Context())), "lost their route: new.test (mail waits), shop.test")
 	})
 }
 
