@@ -109,7 +109,13 @@ func (c *Gate) withPlannedTLS(a *attempt) context.Context {
 	if !ok {
 		mode = c.setup.FindTLS(a.Owner)
 	}
-	return routing.WithTLS(a.ctx, mode)
+	var removed []string
+	for _, change := range a.with {
+		if change.Kind == settings.Domain && change.Value == "" {
+			removed = append(removed, change.Owner)
+		}
+	}
+	return routing.WithTLS(routing.WithoutDomains(a.ctx, removed), mode)
 }
 
 // checkTLS tests the servers that stay in use with a new mode, as a wrong one would stop all their mail. checkServers

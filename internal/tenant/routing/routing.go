@@ -63,6 +63,19 @@ func PlannedDomains(ctx context.Context) []string {
 	return domains
 }
 
+type removedKey struct{}
+
+// WithoutDomains returns a context in which servers need not know the mailboxes of domains that are being removed.
+func WithoutDomains(ctx context.Context, domains []string) context.Context {
+	return context.WithValue(ctx, removedKey{}, domains)
+}
+
+// RemovedDomains returns those of WithoutDomains.
+func RemovedDomains(ctx context.Context) []string {
+	domains, _ := ctx.Value(removedKey{}).([]string)
+	return domains
+}
+
 // FindHomes returns, by tenant, the route that takes the mail of added domains if there is no provision.route: the first
 // that names its servers and has a domain of the tenant.
 func FindHomes(routes []policy.Route, tenants []policy.Tenant) map[string]*policy.Route {

@@ -95,7 +95,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 	here.Parts = site.Parts{
 		Log: log, Resolver: resolver, Server: server, Guard: guard, Counter: counter, Issuers: issuers,
 		Trail: newTrail(conf, p.lines, here, recorder.log), ConfigFile: locateFile(p.options.Source),
-		Status: p.status.gatherStatus, Ordered: certificates.ordered,
+		Status: p.status.gatherStatus, SearchMail: mail.Search, Ordered: certificates.ordered,
 		Commanded: lists.listForConsole, BeginLesson: teacher.beginUploadedLesson, SendSampleDigest: checklist.sendSampleDigest,
 		LatestProblems: latest.list, LastHour: latest.countLastHour, HasDelivered: flow.hasDelivered, CountWaiting: shelving.countWaiting,
 		CheckRead: keeper.checkRead, Renewed: p.followPeople, Reports: reporting.consoleDesk(origins),

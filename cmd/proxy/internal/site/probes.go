@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -35,9 +36,10 @@ const (
 	whyLate     = "the test ends after two seconds"
 )
 
-// A probe asks one server for the postmaster of one domain.
+// A probe asks one server for one mailbox.
 type probe struct {
 	server, domain string
+	local          string        // "": the postmaster
 	route          *policy.Route // it has no other server
 }
 
@@ -45,6 +47,7 @@ type probe struct {
 type probeReply struct {
 	wire.Reply
 	domain string
+	local  string
 	tls    policy.TLSMode
 	at     time.Time
 }
@@ -94,7 +97,7 @@ func (m *probeHistory) add(p probe, r wire.Reply) {
 	if m.of == nil {
 		m.of = map[string][]probeReply{}
 	}
-	m.of[p.server] = append(m.of[p.server], probeReply{r, p.domain, p.route.TLS, time.Now()})
+	m.of[p.server] = append(m.of[p.server], probeReply{r, p.domain, p.local, p.route.TLS, time.Now()})
 	server := p.server // the timer must not keep the route
 	time.AfterFunc(refusalSpan, func() {
 		m.mu.Lock()
@@ -107,7 +110,7 @@ func (m *probeHistory) add(p probe, r wire.Reply) {
 
 // ask sends a probe, and remembers the reply.
 func (s *Site) ask(ctx context.Context, p probe) wire.Reply {
-	to := policy.Mailbox{Local: "postmaster", Domain: p.domain}
+	to := policy.Mailbox{Local: cmp.Or(p.local, "postmaster"), Domain: p.domain}
 	if strings.HasPrefix(p.domain, dnsname.AnyLabel) {
 		to.Domain = "" // every server takes that (RFC 5321 section 4.5.1)
 	}
@@ -129,7 +132,7 @@ func (s *Site) askSparingly(ctx context.Context, series *inquiry.Series, p probe
 	refusals := 0
 	for _, old := range slices.Backward(s.probed.listRecent(p.server)) {
 		isMissing := old.Class() == 5 && bounce.AcceptsDomain(old.Reply)
-		if old.domain == p.domain && old.tls == p.route.TLS && (old.at.After(began) || isMissing) {
+		if old.domain == p.domain && old.local == p.local && old.tls == p.route.TLS && (old.at.After(began) || isMissing) {
 			return old.Reply, ""
 		}
 		if old.Class() != 2 {
@@ -190,7 +193,7 @@ func (s *Site) planProbes(ctx context.Context, t backend.DomainTest) (byServer m
 	domains = slices.Compact(domains)
 	for i, domain := range domains {
 		add := func(server string, route *policy.Route) {
-			byServer[server] = append(byServer[server], probe{server, domain, route})
+			byServer[server] = append(byServer[server], probe{server: server, domain: domain, route: route})
 		}
 		switch route := state.Setup.Policy.Route(domain); {
 		case i >= maxDomains:

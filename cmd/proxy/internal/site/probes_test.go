@@ -27,7 +27,7 @@ func TestGivingUpCostsASessionButIsNoRefusal(t *testing.T) {
 			t.Helper()
 			ctx, cancel := limitProbes(t.Context())
 			defer cancel()
-			got := s.probeServer(ctx, server, []probe{{server, "y.test", &policy.Route{}}}, time.Now())
+			got := s.probeServer(ctx, server, []probe{{server: server, domain: "y.test", route: &policy.Route{}}}, time.Now())
 			if len(got) != 1 || !strings.Contains(got[0], want) {
 				t.Errorf("%q, want %q", got, want)
 			}

@@ -79,7 +79,9 @@ func (s *Site) TestNew(ctx context.Context, domain, address string, inside bool)
 	if domain == "" {
 		domain = dnsname.InPattern("*")
 	}
-	return s.testTyped(ctx, probe{address, domain, routeToTyped(ctx, template, template, address, inside)}, nil)
+	route := routeToTyped(ctx, template, template, address, inside)
+	_, err := s.testTyped(ctx, probe{server: address, domain: domain, route: route}, nil) // no mailbox is known yet
+	return err
 }
 
 // provisionRoute returns the route that provision.route names, or nil.

@@ -30,7 +30,15 @@ func (s *Site) Test(ctx context.Context, owner, address string, inside bool) err
 		return named
 	}))]
 	route := routeToTyped(ctx, state.Setup.Policy.Route(domain), s.fileRoute(state, domain), address, inside)
-	return s.testTyped(ctx, probe{address, domain, route}, domains)
+	known := mailboxTest{site: s, state: state, owner: owner, leaving: routing.RemovedDomains(ctx), server: address, inside: inside}
+	if err := known.recall(ctx); err != nil {
+		return err // postmaster@ would cost one more refusal at each attempt
+	}
+	lacksPostmaster, err := s.testTyped(ctx, probe{server: address, domain: domain, route: route}, domains)
+	if err != nil || !lacksPostmaster {
+		return err
+	}
+	return known.run(ctx)
 }
 
 // routeToTyped returns a route with one server in place of its own. file is the route as the configuration file has it.
@@ -53,28 +61,28 @@ func routeToTyped(ctx context.Context, route, file *policy.Route, address string
 
 // testTyped returns an error unless a server accepts the probe's domain, one that is being added, or one of the others.
 // The first probe is always sent, so that earlier refusals keep nobody from saving a repaired server.
-func (s *Site) testTyped(ctx context.Context, p probe, others []string) error {
+func (s *Site) testTyped(ctx context.Context, p probe, others []string) (lacksPostmaster bool, _ error) {
 	host, _, err := net.SplitHostPort(p.server)
 	if err != nil {
-		return fmt.Errorf("%q is no host:port", p.server)
+		return false, fmt.Errorf("%q is no host:port", p.server)
 	}
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
 	if err := s.checkAddresses(ctx, host, p.route.PublicOnly != nil); err != nil {
-		return err
+		return false, err
 	}
 	s.probed.takeSession(p) // it leaves fewer for the tests that only warn
 	r := s.ask(ctx, p)
 	if bounce.AcceptsDomain(r) {
-		return nil
+		return r.Class() == 5, nil
 	}
 	if r.Enhanced == wire.ReplyInsecure.Enhanced {
 		if cause := s.FindTLSFault(ctx, p.route, p.server); cause != "" {
-			return fmt.Errorf("it answers, but not with the TLS that is demanded here: %s", cause)
+			return false, fmt.Errorf("it answers, but not with the TLS that is demanded here: %s", cause)
 		}
 	}
 	if isUnanswered(r) || strings.HasPrefix(p.domain, dnsname.AnyLabel) {
-		return fmt.Errorf("it says: %d %s", r.Code, r.Text)
+		return false, fmt.Errorf("it says: %d %s", r.Code, r.Text)
 	}
 	ctx, stop := limitProbes(ctx)
 	defer stop()
@@ -89,18 +97,18 @@ func (s *Site) testTyped(ctx context.Context, p probe, others []string) error {
 		// Missing postmasters do not count here, as they must keep nobody from saving.
 		refusals := slices.DeleteFunc(s.probed.listRecent(p.server), func(r probeReply) bool { return bounce.AcceptsDomain(r.Reply) })
 		if len(refusals) >= maxRefusals {
-			return leaveOut(whyRefusals)
+			return false, leaveOut(whyRefusals)
 		}
-		switch r := s.ask(ctx, probe{p.server, domain, p.route}); {
+		switch r := s.ask(ctx, probe{server: p.server, domain: domain, route: p.route}); {
 		case bounce.AcceptsDomain(r):
-			return nil
+			return r.Class() == 5, nil
 		case ctx.Err() != nil:
-			return leaveOut(whyLate)
+			return false, leaveOut(whyLate)
 		case isUnanswered(r):
-			return leaveOut(quoteReply(r))
+			return false, leaveOut(quoteReply(r))
 		}
 	}
-	return refused
+	return false, refused
 }
 
 // A reacher is a Server that can open a session without a message.

@@ -36,6 +36,7 @@ import (
 	"sluice/settings"
 	"sluice/store/seal"
 	"sluice/stream/wire"
+	"sluice/tracking"
 )
 
 // A method that stops matching must fail the build, and not turn a feature off.
@@ -89,6 +90,8 @@ type Parts struct {
 	HasDelivered   func() bool
 	LatestProblems func() []problem.Problem
 	CountWaiting   func(tenant string) int
+	// SearchMail searches the history of all pods.
+	SearchMail func(context.Context, tracking.Query) (tracking.Result, error)
 	// Ordered returns the certificate of the section acme, or a zero one.
 	Ordered func() tls.Certificate
 	// Commanded returns the entries made by "sluice list".
