@@ -140,6 +140,10 @@ func TestDemoInbox(t *testing.T) {
 	if page := read(link); !strings.Contains(page, "Verdict is right") || strings.Contains(page, `aria-label="Problems"`) {
 		t.Errorf("the link does not open on mail to review, or with a banner:\n%s", page)
 	}
+	console, _, _ := strings.Cut(link, "/login/")
+	if page := read(console + "/status"); !strings.Contains(page, "sender_suspended") || strings.Contains(page, "mail_unrouted") {
+		t.Errorf("Status lacks the suspended sender, or shows the demo's test of relaying:\n%s", page)
+	}
 	browser.Jar = nil
 	deliver := regexp.MustCompile(`<a href="(http://[^"]+/q/[^"]+)">Deliver</a>`).FindStringSubmatch(read(inbox))
 	if deliver == nil {
