@@ -15,22 +15,21 @@ import (
 type kind struct{ subject, what, remedy string }
 
 const (
-	domainRemedy = `Shadow mode lets such mail wait at its sender for some days; with protection on, it bounces. If a domain is yours, add it to "domains" ` +
-		"of a route, and reload. Anybody can point an MX record here, so ignore the others. See docs/mail-servers/domains.md."
+	domainRemedy = "Sluice did not accept this mail, so it waits at its sender in shadow mode, and bounces otherwise. " +
+		`If a domain is yours, add it to "domains" of a route and reload: see docs/mail-servers/domains.md.`
 	lostRemedy = "If that is a mistake, put them back into their route, tenant or file of domains. Others may be missing too: a domain is named when mail comes for it. " +
 		"If it is meant, have their MX records changed. After a day this warning becomes advice, even if mail still bounces."
-	clientRemedy = "Their mail for other domains than yours is not delivered. What waits in shadow mode can bounce with protection on, " +
-		"and a program without a queue loses its message either way. " +
-		"If a client is yours alone, and no balancer or router that passes on strangers' connections, let it send through your mail server. " +
-		"See docs/mail-servers/postfix.md#programs-and-devices-that-relay."
+	clientRemedy = "Sluice did not accept this mail, so it was not delivered. " +
+		"If a client is your own program or device, and not a balancer or router, let it send through your mail server: " +
+		"see docs/mail-servers/postfix.md#programs-and-devices-that-relay."
 )
 
 var (
-	ownDomain       = &kind{"domains", "Domains whose MX leads here have no route", domainRemedy}
+	ownDomain       = &kind{"domains", "Somebody sent mail to domains whose MX leads here, but that have no route", domainRemedy}
 	lostDomain      = &kind{"lost", "Domains whose MX still leads here have lost their route", lostRemedy}
-	localClient     = &kind{"local", "Clients on this host or in a private network cannot relay", clientRemedy}
-	listedClient    = &kind{"spf", "Clients in your SPF record cannot relay", clientRemedy}
-	providersClient = &kind{"provider", "Clients of a provider that your SPF record includes cannot relay", clientRemedy}
+	localClient     = &kind{"local", "Clients on this host or in a private network tried to send mail to outside domains", clientRemedy}
+	listedClient    = &kind{"spf", "Clients in your SPF record tried to send mail to outside domains", clientRemedy}
+	providersClient = &kind{"provider", "Clients of a provider that your SPF record includes tried to send mail to outside domains", clientRemedy}
 )
 
 // A fate is what becomes of an entry's mail with protection on. In shadow mode, all of it waits.

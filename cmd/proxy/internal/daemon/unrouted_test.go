@@ -20,7 +20,7 @@ func TestUnroutedMailIsNamedInBothModes(t *testing.T) {
 		}
 		smtptest.Await(t, smtptest.Patience, "the checklist to follow", func() bool {
 			got := string(h.ops.want(http.StatusOK, "GET /checklist"))
-			return strings.Contains(got, "no route: new.test") == isNamed && strings.Contains(got, "cannot relay: "+farServer) == isNamed
+			return strings.Contains(got, "no route: new.test") == isNamed && strings.Contains(got, "outside domains: "+farServer) == isNamed
 		})
 	}
 	want("RCPT 451 4.7.1 Relay denied", true)
