@@ -60,12 +60,14 @@ func (h shadowHost) wantUnrouted(domain string, want problem.Code) {
 }
 
 func TestRemovedDomainIsAdviceOnBothPods(t *testing.T) {
+	smtptest.Long(t)
 	free, store := smtptest.FreeAddrs(t, 4), newStoreSetting(t) // a pod also uses the port after its own
 	var pods [2]shadowHost
 	for i := range pods {
 		const cluster = "cluster: {secret: 0123456789abcdef0123456789abcdef, address: %q, peers: [%q, %q]}"
 		pods[i] = startProvider(t, store+fmt.Sprintf(cluster, free[2*i], free[0], free[2]))
 	}
+	smtptest.Await(t, smtptest.Patience, "two pods", func() bool { return len(pods[0].pod.Members())+len(pods[1].pod.Members()) == 4 })
 	isRouted := func() bool { return pods[1].site.Policy().Route("shop.test") != nil }
 	pods[0].ops.want(http.StatusOK, `PUT /tenants/shop {"domains":["shop.test"]}`)
 	smtptest.Await(t, smtptest.Patience, "the domain on the second pod", isRouted)
