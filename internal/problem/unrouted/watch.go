@@ -133,6 +133,11 @@ func (w *Watch) add(e entry) {
 
 // dropEnded removes the entries that are old, or whose mail has a route in p, and turns old warnings into advice. w.mu is held.
 func (w *Watch) dropEnded(p *policy.Snapshot, now time.Time) {
+	for _, e := range w.entries {
+		if p.Route(e.to) != nil {
+			w.asked.Remove(e.question) // it may soon lose that route again
+		}
+	}
 	w.entries = slices.DeleteFunc(w.entries, func(e entry) bool { return now.Sub(e.seen) >= life || p.Route(e.to) != nil })
 	for i, e := range w.entries {
 		if e.kind == lostDomain && !now.Before(e.warnsUntil) {

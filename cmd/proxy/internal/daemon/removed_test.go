@@ -98,3 +98,12 @@ func TestRemovedDomainThatWasOnceInTheFile(t *testing.T) {
 	h.ops.want(http.StatusOK, "DELETE /tenants/club")
 	h.wantUnrouted("club.test", problem.MailUnrouted)
 }
+
+func TestRemovedDomainIsNamedEachTime(t *testing.T) {
+	h := startProvider(t, newStoreSetting(t))
+	for _, tenant := range []string{"shop", "next"} {
+		h.ops.want(http.StatusOK, "PUT /tenants/"+tenant+` {"domains":["shop.test"]}`)
+		h.ops.want(http.StatusOK, "DELETE /tenants/"+tenant)
+		h.wantUnrouted("shop.test", problem.MailUnrouted)
+	}
+}
