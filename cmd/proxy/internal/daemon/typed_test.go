@@ -66,13 +66,15 @@ func (h shadowHost) typeServer(request string, status int, offered string) {
 // deliverTo sends a message, and waits until the history has it.
 func (h shadowHost) deliverTo(to string) {
 	h.t.Helper()
+	count := func() int {
+		found, _ := h.site.Parts.SearchMail(h.t.Context(), tracking.Query{Owners: []string{to}})
+		return len(found.Mail)
+	}
+	before := count()
 	if got := h.sendFrom(farServer, "in", "x@far.test", to, letterOf("x@far.test")); !strings.HasPrefix(got, "250") {
 		h.t.Fatal(got)
 	}
-	smtptest.Await(h.t, smtptest.Patience, "the message in the history", func() bool {
-		found, _ := h.site.Parts.SearchMail(h.t.Context(), tracking.Query{Owners: []string{to}})
-		return len(found.Mail) > 0
-	})
+	smtptest.Await(h.t, smtptest.Patience, "the message in the history", func() bool { return count() > before })
 }
 
 const typeForShop = `PATCH /settings/tenant:shop {"servers":[%q]}`
@@ -96,7 +98,8 @@ func TestTypedServerAndListedMailboxes(t *testing.T) {
 		{"kim@shop.test", http.StatusBadRequest, "kim@shop.test"},
 		{"ok@store.test", http.StatusOK, "kim@shop.test ok@store.test"},
 		{"later@store.test", http.StatusOK, "kim@shop.test later@store.test"},
-		{"bo@shop.test", http.StatusBadRequest, "bo@shop.test kim@shop.test"},
+		{"bo@shop.test", http.StatusOK, "bo@shop.test later@store.test"},
+		{"cy@store.test", http.StatusBadRequest, "bo@shop.test cy@store.test"},
 	} {
 		h.ops.want(http.StatusOK, fmt.Sprintf(`POST /mailboxes/tenant:shop {"add":[%q]}`, c.added))
 		h.typeServer(typeForShop, c.status, c.offered)
@@ -119,7 +122,7 @@ func TestTypedServerAndDeliveredMail(t *testing.T) {
 	h.ops.want(http.StatusOK, `PATCH /settings/tenant:shop {"aliases":{"info@shop.test":"kim@shop.test"}}`)
 	h.deliverTo("info@shop.test")
 	h.deliverTo("Kim+news@shop.test")
-	h.typeServer(typeForShop, http.StatusBadRequest, "kim@shop.test")
+	h.typeServer(typeForShop, http.StatusBadRequest, "kim+news@shop.test kim@shop.test")
 
 	// The next holder of the domain learns nothing of Kim.
 	h.ops.want(http.StatusOK, "DELETE /tenants/shop")

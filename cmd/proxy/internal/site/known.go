@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/settings"
@@ -23,6 +22,8 @@ const (
 	maxKnown = 2
 	// knownFor is how long a delivery shows that a mailbox exists: a week.
 	knownFor = 7 * 24 * time.Hour
+	// knownPage is how many messages or listed mailboxes are read at a time: 1,000.
+	knownPage = 1000
 )
 
 // A mailboxTest tells a typed server that lacks only postmaster@ from one that refuses everybody, by mailboxes that are
@@ -38,96 +39,137 @@ type mailboxTest struct {
 
 // run offers the mailboxes, and returns an error if there are some, and all get 5xx.
 func (t mailboxTest) run(ctx context.Context) error {
-	refusals := t.listRefusals()
-	untried := t.chooseUntried(ctx, refusals)
-	ctx, cancel := context.WithTimeout(ctx, askWait)
-	defer cancel()
-	for _, m := range untried {
-		route := routeToTyped(ctx, t.state.Setup.Policy.Route(m.Domain), t.site.fileRoute(t.state, m.Domain), t.server, t.inside)
-		p := probe{server: t.server, domain: m.Domain, local: m.Local, route: route}
-		t.site.probed.takeSession(p)
-		r := t.site.ask(ctx, p)
-		if r.Class() != 5 {
+	return judgeMailboxes(t.choose(ctx), func(m policy.Mailbox) probeReply { return t.offer(ctx, m) })
+}
+
+// recall is run with remembered replies alone, if one more refusal could get this host banned. Otherwise it returns
+// nil, as the server may have a postmaster by now.
+func (t mailboxTest) recall(ctx context.Context) error {
+	refusals := slices.DeleteFunc(t.site.probed.listRecent(t.server), func(r probeReply) bool { return r.Class() == 2 })
+	if len(refusals) < maxRefusals {
+		return nil
+	}
+	return judgeMailboxes(t.choose(ctx), t.findReply)
+}
+
+// judgeMailboxes returns the error of run. It names no mailbox, as its reader may have no right to see one.
+func judgeMailboxes(known []policy.Mailbox, replyTo func(policy.Mailbox) probeReply) error {
+	if len(known) == 0 {
+		return nil
+	}
+	var last probeReply
+	for _, m := range known {
+		if last = replyTo(m); last.Class() != 5 {
 			return nil
 		}
-		refusals = append(refusals, probeReply{Reply: r, domain: m.Domain, at: time.Now()})
 	}
-	return explainRefusals(refusals)
-}
-
-// recall returns the error of run if that follows from remembered refusals alone. It does not contact the server.
-func (t mailboxTest) recall(ctx context.Context) error {
-	refusals := t.listRefusals()
-	if len(refusals) == 0 || len(t.chooseUntried(ctx, refusals)) > 0 {
-		return nil
-	}
-	return explainRefusals(refusals)
-}
-
-// explainRefusals returns nil if there are none. It names no mailbox, as its reader may have no right to see one.
-func explainRefusals(refusals []probeReply) error {
-	if len(refusals) == 0 {
-		return nil
-	}
-	last := refusals[len(refusals)-1]
 	last.Text = wire.WithoutAddresses(last.Text)
 	minutes := math.Ceil(time.Until(last.at.Add(refusalSpan)).Minutes())
-	return fmt.Errorf("it refuses a known mailbox of %s. Fix that and try again in %.0f min; until then Sluice remembers its reply: %s",
+	return fmt.Errorf("it refuses postmaster@ and a known mailbox of %s. Fix either, and try again in %.0f min. It said: %s",
 		last.domain, minutes, quoteReply(last.Reply))
 }
 
-// listRefusals returns the server's recent refusals of mailboxes that will use it.
-func (t mailboxTest) listRefusals() []probeReply {
-	return slices.DeleteFunc(t.site.probed.listRecent(t.server), func(r probeReply) bool {
-		return r.local == "" || r.Class() != 5 || !t.willUseServer(r.domain)
+// offer asks the server for a mailbox, unless it has lately refused that. Tests that overlap share one probe.
+func (t mailboxTest) offer(ctx context.Context, m policy.Mailbox) probeReply {
+	reply, _, _ := t.site.probed.offers.Do(t.server+" "+m.Local+"@"+m.Domain, func() (any, error) {
+		if r := t.findReply(m); r.Class() == 5 {
+			return r, nil
+		}
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askWait) // a second click ends the first request
+		defer cancel()
+		route := routeToTyped(ctx, t.state.Setup.Policy.Route(m.Domain), t.site.fileRoute(t.state, m.Domain), t.server, t.inside)
+		p := probe{server: t.server, domain: m.Domain, local: m.Local, route: route}
+		t.site.probed.takeSession(p)
+		return probeReply{Reply: t.site.ask(ctx, p), domain: m.Domain, at: time.Now()}, nil
 	})
+	return reply.(probeReply)
 }
 
-// chooseUntried returns the mailboxes to offer. Those that were refused count towards maxKnown, so that new mail does
-// not lead to more refusals.
-func (t mailboxTest) chooseUntried(ctx context.Context, refusals []probeReply) (untried []policy.Mailbox) {
-	room := maxKnown - len(refusals)
-	if room <= 0 {
-		return nil
-	}
-	// A list may be outdated, and the present server may accept any address. So each source gets a place.
-	listed := t.findListed()
-	first := listed[:min(1, len(listed))]
-	for _, m := range slices.Concat(first, t.findDelivered(ctx), listed) {
-		wasRefused := slices.ContainsFunc(refusals, func(r probeReply) bool { return r.local == m.Local && r.domain == m.Domain })
-		if len(untried) < room && !wasRefused && !slices.Contains(untried, m) {
-			untried = append(untried, m)
+// findReply returns what the server has last said to a mailbox, or a zero reply.
+func (t mailboxTest) findReply(m policy.Mailbox) probeReply {
+	for _, r := range slices.Backward(t.site.probed.listRecent(t.server)) {
+		if r.local == m.Local && r.domain == m.Domain {
+			return r
 		}
 	}
-	return untried
+	return probeReply{}
 }
 
-// findListed returns the first mailboxes of the tenant's list that can be offered.
-func (t mailboxTest) findListed() (found []policy.Mailbox) {
+// choose returns the mailboxes to offer. Those that the server was lately offered come first, so that new mail
+// neither changes the result nor leads to more refusals.
+func (t mailboxTest) choose(ctx context.Context) (chosen []policy.Mailbox) {
+	// A list may be outdated, and the present server may accept any address. So each source gets a place.
+	listed := t.findListed()
+	known := slices.Concat(listed[:min(1, len(listed))], t.findDelivered(ctx), listed)
+	var passed, refused []policy.Mailbox
+	for _, r := range t.site.probed.listRecent(t.server) {
+		switch m := (policy.Mailbox{Local: r.local, Domain: r.domain}); {
+		case !slices.Contains(known, m):
+		case r.Class() == 5:
+			refused = append(refused, m)
+		default:
+			passed = append(passed, m)
+		}
+	}
+	for _, m := range slices.Concat(passed, refused, known) {
+		if len(chosen) < maxKnown && !slices.Contains(chosen, m) {
+			chosen = append(chosen, m)
+		}
+	}
+	return chosen
+}
+
+// findListed returns the mailboxes of the tenant's list that can be offered. One of each domain comes first, as a
+// server may refuse a single domain.
+func (t mailboxTest) findListed() []policy.Mailbox {
 	tenant, isTenant := strings.CutPrefix(t.owner, policy.TenantOwner)
 	if !isTenant {
 		tenant = t.state.Setup.Policy.TenantOf(t.owner)
 	}
 	list := mailboxes.List{Index: t.site.book.MailboxIndex(), Tenant: tenant, Owns: t.owns}
+	var first, others []policy.Mailbox
+	hasOne := map[string]bool{} // by domain
 	for from := ""; ; {
-		page, next := list.Page(from, "", maxKnown)
+		page, next := list.Page(from, "", knownPage)
 		for _, entry := range page {
-			if m, ok := t.resolve(entry.Address); ok {
-				found = append(found, m)
+			switch m, ok := t.resolve(entry.Address); {
+			case !ok:
+			case hasOne[m.Domain]:
+				others = append(others, m)
+			default:
+				first, hasOne[m.Domain] = append(first, m), true
 			}
 		}
-		if next == "" || len(found) >= maxKnown {
-			return found
+		if next == "" || len(first) >= maxKnown {
+			return append(first, others...)
 		}
 		from = next
 	}
 }
 
-// findDelivered returns the recipients of the owner's latest delivered mail that can be offered.
+// findDelivered returns the recipients of the owner's latest delivered mail that can be offered. Those with the most
+// mail come first.
 func (t mailboxTest) findDelivered(ctx context.Context) (found []policy.Mailbox) {
-	query := tracking.Query{Owners: []string{t.owner}, Verdict: string(tracking.Delivered), Since: time.Now().Add(-knownFor)}
-	result, _ := t.site.Parts.SearchMail(ctx, query) // it fails only if the request has ended
-	for _, o := range result.Mail {
+	began := time.Now()
+	query := tracking.Query{Owners: []string{t.owner}, Verdict: string(tracking.Delivered), Since: began.Add(-knownFor), Limit: knownPage}
+	for len(found) == 0 && time.Since(began) < probeWait { // outgoing mail can fill whole pages
+		result, _ := t.site.Parts.SearchMail(ctx, query) // it fails only if the request has ended
+		found = t.listRecipients(result.Mail)
+		if query.Next = result.Next; query.Next == "" {
+			break
+		}
+	}
+	messages := map[policy.Mailbox]int{}
+	for _, m := range found {
+		messages[m]++
+	}
+	slices.SortStableFunc(found, func(a, b policy.Mailbox) int { return messages[b] - messages[a] })
+	return found
+}
+
+// listRecipients returns a mailbox that can be offered for each delivery of incoming mail to it.
+func (t mailboxTest) listRecipients(mail []tracking.Outcome) (found []policy.Mailbox) {
+	for _, o := range mail {
 		if o.IsOutgoing() || o.IsHashed() || o.Server == "" {
 			continue
 		}
@@ -141,19 +183,15 @@ func (t mailboxTest) findDelivered(ctx context.Context) (found []policy.Mailbox)
 	return found
 }
 
-// resolve returns the mailbox behind an address, and whether it can be offered.
+// resolve returns an address as its server gets it, and whether it can be offered.
 func (t mailboxTest) resolve(address string) (m policy.Mailbox, ok bool) {
-	m, err := policy.ParseMailbox(mailaddr.Lower(address))
+	m, err := policy.ParseMailbox(address)
 	if err != nil {
 		return m, false
 	}
-	in := t.state.Setup.Policy
-	m, _ = in.Alias(m)
-	if person := in.Person(m); t.willUseServer(person.Domain) {
-		m = person
-	}
+	m, _ = t.state.Setup.Policy.Alias(m)
 	needsUTF8 := wire.PathOf(m.Local, m.Domain).NeedsUTF8() // a probe does not ask for SMTPUTF8
-	return m, m.Local != "postmaster" && !needsUTF8 && t.willUseServer(m.Domain)
+	return m, !strings.EqualFold(m.Local, "postmaster") && !needsUTF8 && t.willUseServer(m.Domain)
 }
 
 // owns reports whether a domain is the owner, or a routed one of that tenant. It takes no lock.

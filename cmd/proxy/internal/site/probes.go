@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+
 	"sluice/internal/mail/bounce"
 	"sluice/internal/mail/dnsname"
 	"sluice/internal/mail/inquiry"
@@ -54,6 +56,8 @@ type probeReply struct {
 
 // probeHistory has what tests have lately cost each server.
 type probeHistory struct {
+	offers singleflight.Group // probes for known mailboxes that are under way
+
 	mu       sync.Mutex
 	of       map[string][]probeReply // of the last refusalSpan, in order
 	sessions map[string]int          // of the last sessionSpan
