@@ -18,6 +18,7 @@ import (
 	"sluice/dns"
 	"sluice/filter"
 	"sluice/internal/cluster/deadline"
+	"sluice/internal/testkit/proxytest"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -86,7 +87,8 @@ type bench struct {
 	*fake
 	module *Module
 	chain  *filter.Chain
-	log    bytes.Buffer
+	log    proxytest.LogBuffer
+	seen   int // octets of log that were checked
 }
 
 func newBench(t *testing.T) *bench {
@@ -128,8 +130,9 @@ func (b *bench) session(want string, took time.Duration) {
 func (b *bench) logged(want string, off string) {
 	b.t.Helper()
 	synctest.Wait()
-	got := strings.TrimSpace(b.log.String())
-	b.log.Reset()
+	all := b.log.String()
+	got := strings.TrimSpace(all[b.seen:])
+	b.seen = len(all)
 	if got != want {
 		b.t.Errorf("logged %s\nwant %s", got, want)
 	}
