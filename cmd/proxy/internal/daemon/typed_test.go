@@ -38,7 +38,7 @@ func (s *pickyServer) answer(c smtptest.Command) (a smtptest.Answer) {
 }
 
 // typeServer sends a request in which %q stands for a new pickyServer, and checks which mailboxes that is offered.
-func (h shadowHost) typeServer(request string, status int, offered string) {
+func (h shadowHost) typeServer(request string, status int, offered string) (answer string) {
 	h.t.Helper()
 	var picky pickyServer
 	server := &smtptest.Server{Hook: picky.answer}
@@ -47,7 +47,7 @@ func (h shadowHost) typeServer(request string, status int, offered string) {
 	}
 	h.t.Cleanup(server.Close)
 	logged := len(h.output.String())
-	answer := string(h.ops.want(status, fmt.Sprintf(request, server.Addr())))
+	answer = string(h.ops.want(status, fmt.Sprintf(request, server.Addr())))
 	picky.mu.Lock()
 	defer picky.mu.Unlock()
 	if got := strings.Join(picky.offered, " "); got != offered {
@@ -61,6 +61,7 @@ func (h shadowHost) typeServer(request string, status int, offered string) {
 	if status != http.StatusOK && !strings.Contains(answer, "does not exist") {
 		h.t.Errorf("the server's reply is not in %s", answer)
 	}
+	return answer
 }
 
 // deliverTo sends a message, and waits until the history has it.
@@ -106,6 +107,14 @@ func TestTypedServerAndListedMailboxes(t *testing.T) {
 	}
 }
 
+func TestTypedServersErrorNamesThePostmasterThatWouldHelp(t *testing.T) {
+	h := startWithShop(t, "")
+	h.ops.want(http.StatusOK, `POST /mailboxes/tenant:shop {"add":["kim@store.test"]}`)
+	if answer := h.typeServer(typeForShop, http.StatusBadRequest, "kim@store.test"); !strings.Contains(answer, "postmaster@shop.test") {
+		t.Errorf("got %s", answer)
+	}
+}
+
 func TestTypedServerGetsOnlyMailboxesThatWillUseIt(t *testing.T) {
 	h := startWithShop(t, "")
 	h.ops.want(http.StatusOK, `POST /mailboxes/tenant:shop {"add":["kim@shop.test","ok@store.test"]}`)
@@ -122,7 +131,7 @@ func TestTypedServerAndDeliveredMail(t *testing.T) {
 	h.ops.want(http.StatusOK, `PATCH /settings/tenant:shop {"aliases":{"info@shop.test":"kim@shop.test"}}`)
 	h.deliverTo("info@shop.test")
 	h.deliverTo("Kim+news@shop.test")
-	h.typeServer(typeForShop, http.StatusBadRequest, "kim+news@shop.test kim@shop.test")
+	h.typeServer(typeForShop, http.StatusBadRequest, "kim+news@shop.test")
 
 	// The next holder of the domain learns nothing of Kim.
 	h.ops.want(http.StatusOK, "DELETE /tenants/shop")

@@ -29,17 +29,18 @@ const (
 // A mailboxTest tells a typed server that lacks only postmaster@ from one that refuses everybody, by mailboxes that are
 // known to exist.
 type mailboxTest struct {
-	site    *Site
-	state   *State
-	owner   string   // the domain or tenant that gets the server
-	leaving []string // domains that the same change removes
-	server  string
-	inside  bool // as in Site.Test
+	site       *Site
+	state      *State
+	owner      string   // the domain or tenant that gets the server
+	leaving    []string // domains that the same change removes
+	server     string
+	postmaster policy.Mailbox // for which the server is asked first
+	inside     bool           // as in Site.Test
 }
 
 // run offers the mailboxes, and returns an error if there are some, and all get 5xx.
 func (t mailboxTest) run(ctx context.Context) error {
-	return judgeMailboxes(t.choose(ctx), func(m policy.Mailbox) probeReply { return t.offer(ctx, m) })
+	return t.judgeMailboxes(ctx, func(m policy.Mailbox) probeReply { return t.offer(ctx, m) })
 }
 
 // recall is run with remembered replies alone, if one more refusal could get this host banned. Otherwise it returns
@@ -49,11 +50,12 @@ func (t mailboxTest) recall(ctx context.Context) error {
 	if len(refusals) < maxRefusals {
 		return nil
 	}
-	return judgeMailboxes(t.choose(ctx), t.findReply)
+	return t.judgeMailboxes(ctx, t.findReply)
 }
 
-// judgeMailboxes returns the error of run. It names no mailbox, as its reader may have no right to see one.
-func judgeMailboxes(known []policy.Mailbox, replyTo func(policy.Mailbox) probeReply) error {
+// judgeMailboxes returns the error of run. It names no known mailbox, as its reader may have no right to see one.
+func (t mailboxTest) judgeMailboxes(ctx context.Context, replyTo func(policy.Mailbox) probeReply) error {
+	known := t.choose(ctx)
 	if len(known) == 0 {
 		return nil
 	}
@@ -65,8 +67,8 @@ func judgeMailboxes(known []policy.Mailbox, replyTo func(policy.Mailbox) probeRe
 	}
 	last.Text = wire.WithoutAddresses(last.Text)
 	minutes := math.Ceil(time.Until(last.at.Add(refusalSpan)).Minutes())
-	return fmt.Errorf("it refuses postmaster@ and a known mailbox of %s. Fix either, and try again in %.0f min. It said: %s",
-		last.domain, minutes, quoteReply(last.Reply))
+	return fmt.Errorf("it refuses postmaster@%s and a known mailbox of %s. Fix either, and try again in %.0f min. It said: %s",
+		t.postmaster.Domain, last.domain, minutes, quoteReply(last.Reply))
 }
 
 // offer asks the server for a mailbox, unless it has lately refused that. Tests that overlap share one probe.
@@ -148,8 +150,9 @@ func (t mailboxTest) findListed() []policy.Mailbox {
 }
 
 // findDelivered returns the recipients of the owner's latest delivered mail that can be offered. Those with the most
-// mail come first.
-func (t mailboxTest) findDelivered(ctx context.Context) (found []policy.Mailbox) {
+// mail come first, each under one address.
+func (t mailboxTest) findDelivered(ctx context.Context) (people []policy.Mailbox) {
+	var found []policy.Mailbox
 	began := time.Now()
 	query := tracking.Query{Owners: []string{t.owner}, Verdict: string(tracking.Delivered), Since: began.Add(-knownFor), Limit: knownPage}
 	for len(found) == 0 && time.Since(began) < probeWait { // outgoing mail can fill whole pages
@@ -159,12 +162,15 @@ func (t mailboxTest) findDelivered(ctx context.Context) (found []policy.Mailbox)
 			break
 		}
 	}
-	messages := map[policy.Mailbox]int{}
+	personOf, messages := t.state.Setup.Policy.Person, map[policy.Mailbox]int{}
 	for _, m := range found {
-		messages[m]++
+		if messages[personOf(m)] == 0 {
+			people = append(people, m)
+		}
+		messages[personOf(m)]++
 	}
-	slices.SortStableFunc(found, func(a, b policy.Mailbox) int { return messages[b] - messages[a] })
-	return found
+	slices.SortStableFunc(people, func(a, b policy.Mailbox) int { return messages[personOf(b)] - messages[personOf(a)] })
+	return people
 }
 
 // listRecipients returns a mailbox that can be offered for each delivery of incoming mail to it.

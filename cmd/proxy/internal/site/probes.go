@@ -45,6 +45,14 @@ type probe struct {
 	route          *policy.Route // it has no other server
 }
 
+func (p probe) recipient() policy.Mailbox {
+	to := policy.Mailbox{Local: cmp.Or(p.local, "postmaster"), Domain: p.domain}
+	if strings.HasPrefix(p.domain, dnsname.AnyLabel) {
+		to.Domain = "" // every server takes that (RFC 5321 section 4.5.1)
+	}
+	return to
+}
+
 // A probeReply is what a server has said to a probe.
 type probeReply struct {
 	wire.Reply
@@ -114,11 +122,7 @@ func (m *probeHistory) add(p probe, r wire.Reply) {
 
 // ask sends a probe, and remembers the reply.
 func (s *Site) ask(ctx context.Context, p probe) wire.Reply {
-	to := policy.Mailbox{Local: cmp.Or(p.local, "postmaster"), Domain: p.domain}
-	if strings.HasPrefix(p.domain, dnsname.AnyLabel) {
-		to.Domain = "" // every server takes that (RFC 5321 section 4.5.1)
-	}
-	r := s.Parts.Server.Ask(ctx, p.route, to)
+	r := s.Parts.Server.Ask(ctx, p.route, p.recipient())
 	if !isUnanswered(r) {
 		s.probed.add(p, r)
 	}

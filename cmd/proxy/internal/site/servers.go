@@ -30,11 +30,15 @@ func (s *Site) Test(ctx context.Context, owner, address string, inside bool) err
 		return named
 	}))]
 	route := routeToTyped(ctx, state.Setup.Policy.Route(domain), s.fileRoute(state, domain), address, inside)
-	known := mailboxTest{site: s, state: state, owner: owner, leaving: routing.RemovedDomains(ctx), server: address, inside: inside}
+	first := probe{server: address, domain: domain, route: route}
+	known := mailboxTest{
+		site: s, state: state, owner: owner, leaving: routing.RemovedDomains(ctx),
+		server: address, postmaster: first.recipient(), inside: inside,
+	}
 	if err := known.recall(ctx); err != nil {
 		return err // postmaster@ would cost one more refusal at each attempt
 	}
-	lacksPostmaster, err := s.testTyped(ctx, probe{server: address, domain: domain, route: route}, domains)
+	lacksPostmaster, err := s.testTyped(ctx, first, domains)
 	if err != nil || !lacksPostmaster {
 		return err
 	}
