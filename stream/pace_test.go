@@ -14,8 +14,8 @@ import (
 	"sluice/policy"
 )
 
-// pipeSession connects a client to a Server over net.Pipe, in a bubble. Routes must be by MX, so
-// that their servers are not probed.
+// pipeSession connects a client to a Server over net.Pipe, in a bubble. Routes must be by MX and for
+// wildcards, so that their servers are not probed.
 func pipeSession(t *testing.T, setup Setup, settings policy.Settings) (net.Conn, *bufio.Reader) {
 	t.Helper()
 	snapshot, err := policy.New(settings)
@@ -129,15 +129,15 @@ func TestTarpit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			smtptest.Bubble(t, func(t *testing.T) {
 				c, r := pipeSession(t, Setup{Tarpit: wait, Limits: Limits{Sessions: tt.sessions}}, policy.Settings{
-					Level: tt.level, Routes: []policy.Route{{Domains: []string{"y.test"}, MX: true}},
-					Mailboxes: map[string]policy.Level{"postmaster@y.test": {Rules: map[string]policy.RuleSetting{"user.x": {Off: new(true)}}}},
+					Level: tt.level, Routes: []policy.Route{{Domains: []string{".y.test"}, MX: true}},
+					Mailboxes: map[string]policy.Level{"postmaster@a.y.test": {Rules: map[string]policy.RuleSetting{"user.x": {Off: new(true)}}}},
 				})
 				fmt.Fprint(c, "MAIL FROM:<a@x.test>\r\n")
 				wantReply(t, r, "250")
 				began := time.Now()
 				all := strings.Fields(tt.to)
 				for i, to := range all {
-					fmt.Fprintf(c, "RCPT TO:<%s@y.test>\r\n", to)
+					fmt.Fprintf(c, "RCPT TO:<%s@a.y.test>\r\n", to)
 					if i < len(all)-1 && to == "postmaster" {
 						wantReply(t, r, "250")
 					} else {
