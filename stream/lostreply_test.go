@@ -152,6 +152,28 @@ func TestI7ProgramGivesUpOnASlowServer(t *testing.T) {
 	}
 }
 
+// The 250 is not written before the replies to the commands that are pipelined behind it.
+func TestI7ProgramGivesUpWhileItsReplyIsQueued(t *testing.T) {
+	asked, gone := make(chan struct{}), make(chan struct{})
+	s := startSluice(t, startServer(t, func(c smtptest.Command) (a smtptest.Answer) {
+		if strings.Contains(c.Line, "<slow@") {
+			close(asked)
+			a.Wait = gone
+		}
+		return a
+	}))
+	c := s.dial()
+	c.Envelope("a@x.test", "b@y.test")
+	wantReply(t, c.Do("DATA"), "354")
+	c.Write(shortMessage + ".\r\nMAIL FROM:<a@x.test>\r\nRCPT TO:<slow@y.test>\r\nDATA\r\n")
+	<-asked
+	c.Close()
+	close(gone)
+	s.awaitSessions(0)
+	wantReply(t, s.offer(shortMessage, "b@y.test"), "250")
+	s.messages(1)
+}
+
 // Our own mail has no Received field, and its session cannot see that Send has given up.
 func TestI7SendGivesUpOnASlowServer(t *testing.T) {
 	h, up := startHeld(t)

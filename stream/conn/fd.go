@@ -87,6 +87,16 @@ func countAcknowledged(fd uintptr) int64 {
 	return int64(info.Bytes_acked)
 }
 
+// hasEnded reports whether a FIN or a reset has arrived, even behind unread octets.
+func hasEnded(fd uintptr) bool {
+	for {
+		n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
+		if err != unix.EINTR {
+			return n > 0
+		}
+	}
+}
+
 // peekFD returns nil if a read would return an octet or the end, ErrWouldBlock if it would
 // wait, or the error with which it would fail.
 func peekFD(fd uintptr) error {

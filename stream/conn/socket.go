@@ -367,6 +367,14 @@ func (s *socket) Acknowledged(n int64) (yes, known bool) {
 	return s.acked >= n, true
 }
 
+// HasPeerClosed reports whether the peer has closed at least its side. Unlike Gone, it reads nothing.
+func (s *socket) HasPeerClosed() (has bool) {
+	if s.raw != nil {
+		_ = s.raw.Control(func(fd uintptr) { has = hasEnded(fd) }) // fails only if the socket is closed
+	}
+	return has
+}
+
 // isConnected reports whether TCP still has the connection. After the peer's FIN, a read does not tell.
 func (s *socket) isConnected() (is bool) {
 	if s.raw != nil {
