@@ -16,7 +16,7 @@ type kind struct{ subject, what, remedy string }
 
 const (
 	domainRemedy = "Sluice did not accept this mail, so it waits at its sender in shadow mode, and bounces otherwise. " +
-		`If a domain is yours, add it to "domains" of a route and reload: see docs/mail-servers/domains.md.`
+		"If a domain is yours, add it to a route, and otherwise ignore this: see docs/mail-servers/domains.md."
 	lostRemedy = "If that is a mistake, put them back into their route, tenant or file of domains. Others may be missing too: a domain is named when mail comes for it. " +
 		"If it is meant, have their MX records changed. After a day this warning becomes advice, even if mail still bounces."
 	clientRemedy = "Sluice did not accept this mail, so it was not delivered. " +
