@@ -83,7 +83,7 @@ func (c *Pages) saveSection(q *web.Call, owner, section string) (any, error) {
 func (c *Pages) tryServers(q *web.Call, owner string) (*web.Note, error) {
 	ctx, servers := routing.WithTLS(q.Context(), q.Form("tls")), withPorts(imports.Words(q.Form("servers")))
 	test := backend.DomainTest{Owners: []string{owner}, Servers: servers, Began: time.Now()}
-	if err := c.gate.TryServers(ctx, q.Who, owner, servers, nil); err != nil {
+	if err := c.gate.TryServers(routing.WithMove(ctx, nil), q.Who, owner, servers, nil); err != nil {
 		return nil, err
 	}
 	if c.gate.WarnOfServers(ctx, q, test); len(q.Once.Warnings) > 0 {

@@ -15,6 +15,7 @@ import (
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
+	"sluice/stream/wire"
 )
 
 // maxServers is that of package settings. Here it keeps more from being tested.
@@ -64,7 +65,14 @@ func (c *Gate) checkAlias(a *attempt) error {
 
 // checkServers tests the servers that are not yet in use.
 func (c *Gate) checkServers(a *attempt) error {
-	return c.TryServers(c.withPlannedTLS(a), a.who, a.Owner, strings.Fields(a.Value), c.setup.InForce(a.Owner).Servers)
+	var leaving []string
+	for _, change := range a.with {
+		if change.Kind == settings.Domain && change.Value == "" {
+			leaving = append(leaving, change.Owner)
+		}
+	}
+	ctx := routing.WithMove(c.withPlannedTLS(a), leaving)
+	return c.TryServers(ctx, a.who, a.Owner, strings.Fields(a.Value), c.setup.InForce(a.Owner).Servers)
 }
 
 // TryServers tests all servers except the known ones. Private addresses are for operators.
@@ -77,7 +85,7 @@ func (c *Gate) TryServers(ctx context.Context, p *Person, owner string, servers,
 			continue
 		}
 		if err := c.setup.testServer(ctx, owner, s, p.All); err != nil {
-			return BadInput("servers", s+": "+Plain(err.Error()))
+			return BadInput("servers", s+": "+wire.OneLine(err.Error(), 2*maxText)) // it may quote a reply of maxText
 		}
 	}
 	return nil
@@ -109,13 +117,7 @@ func (c *Gate) withPlannedTLS(a *attempt) context.Context {
 	if !ok {
 		mode = c.setup.FindTLS(a.Owner)
 	}
-	var removed []string
-	for _, change := range a.with {
-		if change.Kind == settings.Domain && change.Value == "" {
-			removed = append(removed, change.Owner)
-		}
-	}
-	return routing.WithTLS(routing.WithoutDomains(a.ctx, removed), mode)
+	return routing.WithTLS(a.ctx, mode)
 }
 
 // checkTLS tests the servers that stay in use with a new mode, as a wrong one would stop all their mail. checkServers

@@ -63,17 +63,18 @@ func PlannedDomains(ctx context.Context) []string {
 	return domains
 }
 
-type removedKey struct{}
+type moveKey struct{}
 
-// WithoutDomains returns a context in which servers need not know the mailboxes of domains that are being removed.
-func WithoutDomains(ctx context.Context, domains []string) context.Context {
-	return context.WithValue(ctx, removedKey{}, domains)
+// WithMove returns a context in which servers are tested as new ones, which must know their owner's mailboxes, but for
+// those of domains that are leaving.
+func WithMove(ctx context.Context, leaving []string) context.Context {
+	return context.WithValue(ctx, moveKey{}, leaving)
 }
 
-// RemovedDomains returns those of WithoutDomains.
-func RemovedDomains(ctx context.Context) []string {
-	domains, _ := ctx.Value(removedKey{}).([]string)
-	return domains
+// PlannedMove returns the domains of WithMove, and whether that was called.
+func PlannedMove(ctx context.Context) (leaving []string, ok bool) {
+	leaving, ok = ctx.Value(moveKey{}).([]string)
+	return leaving, ok
 }
 
 // FindHomes returns, by tenant, the route that takes the mail of added domains if there is no provision.route: the first

@@ -32,7 +32,7 @@ func (s *pickyServer) answer(c smtptest.Command) (a smtptest.Answer) {
 	case strings.HasPrefix(to, "later@"):
 		a.Reply = "450 4.2.0 Greylisted"
 	case !strings.HasPrefix(to, "ok@"):
-		a.Reply = "550 5.1.1 <" + to + "> does not exist"
+		a.Reply = "550 5.1.1 <" + to + ">: Recipient address rejected: the account that you tried to reach at this server does not exist"
 	}
 	return a
 }
@@ -121,6 +121,20 @@ func TestTypedServerGetsOnlyMailboxesThatWillUseIt(t *testing.T) {
 	h.typeServer(`PATCH /settings/store.test {"servers":[%q]}`, http.StatusOK, "ok@store.test")
 	h.typeServer(typeForShop, http.StatusBadRequest, "kim@shop.test")
 	h.typeServer(`PUT /tenants/shop {"domains":["new.test","store.test"],"servers":[%q]}`, http.StatusOK, "")
+}
+
+func TestNewTLSModeOffersNoMailbox(t *testing.T) {
+	h := startWithShop(t, "")
+	h.typeServer(`PATCH /settings/shop.test {"servers":[%q]}`, http.StatusOK, "")
+	h.ops.want(http.StatusOK, `POST /mailboxes/tenant:shop {"add":["kim@shop.test","lee@store.test"]}`)
+	h.ops.want(http.StatusOK, `PATCH /settings/tenant:shop {"tls":"may"}`)
+}
+
+func TestTypedServerGetsADeliveredMailboxFirst(t *testing.T) {
+	h := startWithShop(t, "")
+	h.ops.want(http.StatusOK, `POST /mailboxes/tenant:shop {"add":["gone@shop.test","ok@shop.test"]}`)
+	h.deliverTo("ok@shop.test")
+	h.typeServer(typeForShop, http.StatusOK, "ok@shop.test")
 }
 
 func TestTypedServerAndDeliveredMail(t *testing.T) {

@@ -14,6 +14,8 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
+	"sluice/internal/cluster/pace"
+	"sluice/internal/tenant/routing"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/stream"
@@ -25,11 +27,14 @@ import (
 type emptyServer struct {
 	mailbox atomic.Value // its local part
 	asked   atomic.Int32
+	tarpit  time.Duration // is added to that moment
 }
 
-func (s *emptyServer) Ask(_ context.Context, _ *policy.Route, to policy.Mailbox) wire.Reply {
+func (s *emptyServer) Ask(ctx context.Context, _ *policy.Route, to policy.Mailbox) wire.Reply {
 	s.asked.Add(1)
-	time.Sleep(time.Millisecond)
+	if !pace.Sleep(ctx, time.Millisecond+s.tarpit) {
+		return wire.ReplyUnreachable
+	}
 	if s.mailbox.Load() == to.Local {
 		return wire.Reply{Code: 250}
 	}
@@ -77,7 +82,7 @@ func (s *typedSite) deliver(addresses ...string) {
 }
 
 func (s *typedSite) typeServer(domain string) error {
-	return s.Test(s.t.Context(), domain, "127.0.0.1:25", true)
+	return s.Test(routing.WithMove(s.t.Context(), nil), domain, "127.0.0.1:25", true)
 }
 
 // expect types the server, and checks the error and the number of probes since the last call.
@@ -106,6 +111,23 @@ func TestRefusedMailboxesAreRememberedForTenMinutes(t *testing.T) {
 	})
 }
 
+func TestSecondDomainStaysWithinTheRefusals(t *testing.T) {
+	inTypedSite(t, func(s *typedSite) {
+		s.deliver("ann@a.test", "bo@a.test", "cy@b.test", "di@b.test")
+		s.expect("a.test", "known mailbox of a.test", 3)
+		s.expect("b.test", "known mailbox of b.test", 1)
+		s.expect("b.test", "known mailbox of b.test", 0)
+	})
+}
+
+func TestMailboxesGetWhatThePostmasterHasLeftOfTheWait(t *testing.T) {
+	inTypedSite(t, func(s *typedSite) {
+		s.deliver("ann@a.test", "bo@a.test")
+		s.server.tarpit = askWait * 3 / 4
+		s.expect("a.test", "<nil>", 2)
+	})
+}
+
 func TestOverlappingTestsAskForAMailboxOnce(t *testing.T) {
 	inTypedSite(t, func(s *typedSite) {
 		s.deliver("ann@a.test", "bo@a.test")
@@ -128,7 +150,12 @@ func TestRefusedMailboxesDoNotStopAnHonestServer(t *testing.T) {
 			s.deliver("kim@a.test", "typo@a.test")
 			s.expect("a.test", "<nil>", 3)
 			s.deliver("other@a.test")
-			s.expect("a.test", "<nil>", 2)
+			s.expect("a.test", "<nil>", 1)
+		},
+		"they are another domain's": func(s *typedSite) {
+			s.deliver("ann@a.test", "bo@a.test", "kim@b.test")
+			s.expect("a.test", "known mailbox", 3)
+			s.expect("b.test", "<nil>", 1)
 		},
 		"the present server accepts any address": func(s *typedSite) {
 			s.deliver("kim@a.test", "kim@a.test", "typo@a.test", "other@a.test")

@@ -120,6 +120,16 @@ func (m *probeHistory) add(p probe, r wire.Reply) {
 	})
 }
 
+// countRefusals counts the replies that a server may hold against this host.
+func countRefusals(replies []probeReply) (n int) {
+	for _, r := range replies {
+		if r.Class() != 2 {
+			n++
+		}
+	}
+	return n
+}
+
 // ask sends a probe, and remembers the reply.
 func (s *Site) ask(ctx context.Context, p probe) wire.Reply {
 	r := s.Parts.Server.Ask(ctx, p.route, p.recipient())
@@ -137,17 +147,14 @@ func isUnanswered(r wire.Reply) bool {
 // askSparingly is ask within the limits. If there is no reply, it says why. It does not ask again for a missing
 // postmaster, nor for a reply that has come since the test began.
 func (s *Site) askSparingly(ctx context.Context, series *inquiry.Series, p probe, began time.Time) (r wire.Reply, whyNot string) {
-	refusals := 0
-	for _, old := range slices.Backward(s.probed.listRecent(p.server)) {
+	recent := s.probed.listRecent(p.server)
+	for _, old := range slices.Backward(recent) {
 		isMissing := old.Class() == 5 && bounce.AcceptsDomain(old.Reply)
 		if old.domain == p.domain && old.local == p.local && old.tls == p.route.TLS && (old.at.After(began) || isMissing) {
 			return old.Reply, ""
 		}
-		if old.Class() != 2 {
-			refusals++
-		}
 	}
-	if refusals >= maxRefusals {
+	if countRefusals(recent) >= maxRefusals {
 		return r, whyRefusals
 	}
 	isOpen := series.IsOpenFor(p.route)

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"sluice/dns"
 	"sluice/internal/mail/bounce"
@@ -31,18 +32,23 @@ func (s *Site) Test(ctx context.Context, owner, address string, inside bool) err
 	}))]
 	route := routeToTyped(ctx, state.Setup.Policy.Route(domain), s.fileRoute(state, domain), address, inside)
 	first := probe{server: address, domain: domain, route: route}
-	known := mailboxTest{
-		site: s, state: state, owner: owner, leaving: routing.RemovedDomains(ctx),
-		server: address, postmaster: first.recipient(), inside: inside,
+	leaving, isMove := routing.PlannedMove(ctx)
+	if !isMove {
+		_, err := s.testTyped(ctx, first, domains)
+		return err
 	}
-	if err := known.recall(ctx); err != nil {
-		return err // postmaster@ would cost one more refusal at each attempt
+	known := mailboxTest{
+		site: s, state: state, owner: owner, leaving: leaving,
+		server: address, postmaster: first.recipient(), inside: inside, until: time.Now().Add(askWait),
+	}
+	if passed, err := known.runEarly(ctx); passed || err != nil {
+		return err
 	}
 	lacksPostmaster, err := s.testTyped(ctx, first, domains)
 	if err != nil || !lacksPostmaster {
 		return err
 	}
-	return known.run(ctx)
+	return known.judge(known.offerChosen(ctx))
 }
 
 // routeToTyped returns a route with one server in place of its own. file is the route as the configuration file has it.
