@@ -39,45 +39,36 @@ type mailboxTest struct {
 	until      time.Time      // the end of the wait for all replies
 }
 
-// runEarly offers the mailboxes before postmaster@, if the server has lately refused one. This host is then near a ban,
-// and a mailbox that exists costs no refusal. A failure is an error only if postmaster@ would cost one too many.
-func (t mailboxTest) runEarly(ctx context.Context) (passed bool, _ error) {
-	if countRefusals(t.listReplies()) == 0 {
-		return false, nil
-	}
-	last := t.offerChosen(ctx)
+// run offers the mailboxes, and returns an error if there are some, and all get 5xx.
+func (t mailboxTest) run(ctx context.Context) error {
+	return t.judgeMailboxes(ctx, func(m policy.Mailbox) probeReply { return t.offer(ctx, m) })
+}
+
+// recall is run with remembered replies alone, if one more refusal could get this host banned. Otherwise it returns
+// nil, as the server may have a postmaster by now.
+func (t mailboxTest) recall(ctx context.Context) error {
 	if countRefusals(t.site.probed.listRecent(t.server)) < maxRefusals {
-		return last.Class() == 2, nil
-	}
-	return last.Class() == 2, t.judge(last)
-}
-
-// offerChosen offers mailboxes until one does not get 5xx. It returns the last reply, or a zero one if none is known.
-func (t mailboxTest) offerChosen(ctx context.Context) (last probeReply) {
-	for _, m := range t.choose(ctx) {
-		if last = t.offer(ctx, m); last.Class() != 5 || t.refusesEverybody() {
-			break
-		}
-	}
-	return last
-}
-
-// refusesEverybody reports whether the server has lately refused more mailboxes than one test offers, and taken none.
-func (t mailboxTest) refusesEverybody() bool {
-	replies := t.listReplies()
-	return len(replies) > maxKnown && countRefusals(replies) == len(replies)
-}
-
-// judge returns an error if the result of offerChosen is 5xx. It names no known mailbox, as its reader may have no right
-// to see one.
-func (t mailboxTest) judge(last probeReply) error {
-	if last.Class() != 5 {
 		return nil
+	}
+	return t.judgeMailboxes(ctx, t.findReply)
+}
+
+// judgeMailboxes returns the error of run. It names no known mailbox, as its reader may have no right to see one.
+func (t mailboxTest) judgeMailboxes(ctx context.Context, replyTo func(policy.Mailbox) probeReply) error {
+	known := t.choose(ctx)
+	if len(known) == 0 {
+		return nil
+	}
+	var last probeReply
+	for _, m := range known {
+		if last = replyTo(m); last.Class() != 5 {
+			return nil
+		}
 	}
 	last.Text = wire.WithoutAddresses(last.Text)
 	minutes := math.Ceil(time.Until(last.at.Add(refusalSpan)).Minutes())
-	return fmt.Errorf("it refuses a known mailbox of %s. Fix that or create postmaster@%s, and try again in %.0f min. It said: %s",
-		last.domain, t.postmaster.Domain, minutes, quoteReply(last.Reply))
+	return fmt.Errorf("it refuses postmaster@%s and a known mailbox of %s. Fix either, and try again in %.0f min. It said: %s",
+		t.postmaster.Domain, last.domain, minutes, quoteReply(last.Reply))
 }
 
 // offer asks the server for a mailbox, unless it has lately refused that. Tests that overlap share one probe.
@@ -97,14 +88,9 @@ func (t mailboxTest) offer(ctx context.Context, m policy.Mailbox) probeReply {
 	return reply.(probeReply)
 }
 
-// listReplies returns what the server has lately said to the known mailboxes of all tenants, in order.
-func (t mailboxTest) listReplies() []probeReply {
-	return slices.DeleteFunc(t.site.probed.listRecent(t.server), func(r probeReply) bool { return r.local == "" })
-}
-
 // findReply returns what the server has last said to a mailbox, or a zero reply.
 func (t mailboxTest) findReply(m policy.Mailbox) probeReply {
-	for _, r := range slices.Backward(t.listReplies()) {
+	for _, r := range slices.Backward(t.site.probed.listRecent(t.server)) {
 		if r.local == m.Local && r.domain == m.Domain {
 			return r
 		}
@@ -119,7 +105,7 @@ func (t mailboxTest) choose(ctx context.Context) (chosen []policy.Mailbox) {
 	delivered, listed := t.findDelivered(ctx), t.findListed()
 	known := slices.Concat(delivered[:min(1, len(delivered))], listed[:min(1, len(listed))], delivered, listed)
 	var passed, refused []policy.Mailbox
-	for _, r := range t.listReplies() {
+	for _, r := range t.site.probed.listRecent(t.server) {
 		switch m := (policy.Mailbox{Local: r.local, Domain: r.domain}); {
 		case !slices.Contains(known, m):
 		case r.Class() == 5:

@@ -111,12 +111,15 @@ func TestRefusedMailboxesAreRememberedForTenMinutes(t *testing.T) {
 	})
 }
 
-func TestSecondDomainStaysWithinTheRefusals(t *testing.T) {
+func TestOnlyOperatorsReadAPrivateServersRefusal(t *testing.T) {
 	inTypedSite(t, func(s *typedSite) {
-		s.deliver("ann@a.test", "bo@a.test", "cy@b.test", "di@b.test")
-		s.expect("a.test", "known mailbox of a.test", 3)
-		s.expect("b.test", "known mailbox of b.test", 1)
-		s.expect("b.test", "known mailbox of b.test", 0)
+		s.deliver("ann@a.test", "bo@a.test")
+		s.expect("a.test", "No such user", 3)
+		s.expect("a.test", "No such user", 1)
+		err := s.Test(routing.WithMove(s.t.Context(), nil), "a.test", "127.0.0.1:25", false)
+		if !strings.Contains(fmt.Sprint(err), "only operators") {
+			s.t.Errorf("a tenant's admin gets %v", err)
+		}
 	})
 }
 
@@ -150,11 +153,17 @@ func TestRefusedMailboxesDoNotStopAnHonestServer(t *testing.T) {
 			s.deliver("kim@a.test", "typo@a.test")
 			s.expect("a.test", "<nil>", 3)
 			s.deliver("other@a.test")
-			s.expect("a.test", "<nil>", 1)
+			s.expect("a.test", "<nil>", 2)
 		},
 		"they are another domain's": func(s *typedSite) {
-			s.deliver("ann@a.test", "bo@a.test", "kim@b.test")
+			s.deliver("ann@a.test", "bo@a.test", "kim@b.test", "typo@b.test")
 			s.expect("a.test", "known mailbox", 3)
+			s.expect("b.test", "<nil>", 3)
+		},
+		"another domain has a postmaster": func(s *typedSite) {
+			s.deliver("ann@a.test", "bo@a.test", "typo@b.test", "other@b.test")
+			s.expect("a.test", "known mailbox", 3)
+			s.server.mailbox.Store("postmaster")
 			s.expect("b.test", "<nil>", 1)
 		},
 		"the present server accepts any address": func(s *typedSite) {

@@ -79,8 +79,11 @@ func (s *Site) TestNew(ctx context.Context, domain, address string, inside bool)
 	if domain == "" {
 		domain = dnsname.InPattern("*")
 	}
-	route := routeToTyped(ctx, template, template, address, inside)
-	_, err := s.testTyped(ctx, probe{server: address, domain: domain, route: route}, nil) // no mailbox is known yet
+	first := probe{server: address, domain: domain, route: routeToTyped(ctx, template, template, address, inside)}
+	if err := s.checkTyped(ctx, first); err != nil {
+		return err
+	}
+	_, err := s.testTyped(ctx, first, nil) // no mailbox is known yet
 	return err
 }
 

@@ -32,6 +32,9 @@ func (s *Site) Test(ctx context.Context, owner, address string, inside bool) err
 	}))]
 	route := routeToTyped(ctx, state.Setup.Policy.Route(domain), s.fileRoute(state, domain), address, inside)
 	first := probe{server: address, domain: domain, route: route}
+	if err := s.checkTyped(ctx, first); err != nil {
+		return err
+	}
 	leaving, isMove := routing.PlannedMove(ctx)
 	if !isMove {
 		_, err := s.testTyped(ctx, first, domains)
@@ -41,14 +44,14 @@ func (s *Site) Test(ctx context.Context, owner, address string, inside bool) err
 		site: s, state: state, owner: owner, leaving: leaving,
 		server: address, postmaster: first.recipient(), inside: inside, until: time.Now().Add(askWait),
 	}
-	if passed, err := known.runEarly(ctx); passed || err != nil {
-		return err
+	if err := known.recall(ctx); err != nil {
+		return err // postmaster@ would cost one more refusal at each attempt
 	}
 	lacksPostmaster, err := s.testTyped(ctx, first, domains)
 	if err != nil || !lacksPostmaster {
 		return err
 	}
-	return known.judge(known.offerChosen(ctx))
+	return known.run(ctx)
 }
 
 // routeToTyped returns a route with one server in place of its own. file is the route as the configuration file has it.
@@ -69,18 +72,23 @@ func routeToTyped(ctx context.Context, route, file *policy.Route, address string
 	return &one
 }
 
-// testTyped returns an error unless a server accepts the probe's domain, one that is being added, or one of the others.
-// The first probe is always sent, so that earlier refusals keep nobody from saving a repaired server.
-func (s *Site) testTyped(ctx context.Context, p probe, others []string) (lacksPostmaster bool, _ error) {
+// checkTyped returns an error if the probe's server is malformed, or has an address that may not be chosen. It has to pass
+// before testTyped.
+func (s *Site) checkTyped(ctx context.Context, p probe) error {
 	host, _, err := net.SplitHostPort(p.server)
 	if err != nil {
-		return false, fmt.Errorf("%q is no host:port", p.server)
+		return fmt.Errorf("%q is no host:port", p.server)
 	}
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
-	if err := s.checkAddresses(ctx, host, p.route.PublicOnly != nil); err != nil {
-		return false, err
-	}
+	return s.checkAddresses(ctx, host, p.route.PublicOnly != nil)
+}
+
+// testTyped returns an error unless a server accepts the probe's domain, one that is being added, or one of the others.
+// The first probe is always sent, so that earlier refusals keep nobody from saving a repaired server.
+func (s *Site) testTyped(ctx context.Context, p probe, others []string) (lacksPostmaster bool, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, askWait)
+	defer cancel()
 	s.probed.takeSession(p) // it leaves fewer for the tests that only warn
 	r := s.ask(ctx, p)
 	if bounce.AcceptsDomain(r) {
