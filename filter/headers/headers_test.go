@@ -106,6 +106,12 @@ func TestRules(t *testing.T) {
 		{"from_disguise mixed, unencoded", changed("From: Ann <ann@\u0430pple.test>")},
 		{"from_base64", changed("From: =?utf-8?B?QW5u?= <ann@x.test>")},
 		{"from_brand netflix", changed("From: Netflix <ann@x.test>")},
+		{"", changed(`From: "kim.berg@icloud.com" <kim.berg@icloud.com>`)},
+		{"", changed(`From: "'Kim1@iCloud.com'" <kim1@icloud.com>`)},
+		{"", changed(`From: "kim at icloud.com" <kim@icloud.com>`)},
+		{"from_brand paypal", changed(`From: "paypal.service@icloud.com" <paypal.service@icloud.com>`)},
+		{"from_brand paypal", changed(`From: "service@paypal-desk.test" <service@paypal-desk.test>`)},
+		{"from_brand icloud", changed(`From: "support@icloud.com" <kim@icloud.com>`)},
 		{"from_brand ebay, unencoded", changed("From: еВау <ann@x.test>")}, // Cyrillic
 		{"from_brand paypal, unencoded", changed("From: РауРаӀ <ann@x.test>")},
 		{"from_brand metamask, unencoded", changed("From: MetαMask <ann@x.test>")},
