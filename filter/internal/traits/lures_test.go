@@ -58,6 +58,20 @@ func TestAttachedPages(t *testing.T) {
 	checkExcuses(t, append(cases, excuseCase{"a@x.test", asPage + script(`location="https://a.test/"`), noLure}))
 }
 
+func TestAttachedPicturesAreJudgedLikePages(t *testing.T) {
+	const bars = `<g class="bar"><rect width="15" height="40"/><text>week 1</text></g>`
+	var cases []excuseCase
+	for content, want := range map[string]string{
+		`<script><![CDATA[var s="";for(var n of [108,111])s+=String.fromCharCode(n^7);eval(s)]]></script>`:   isLure,
+		`<script>a = document.createElement("a"); a.href = atob("aHR0cHM6Ly9hLnRlc3Q="); a.click()</script>`: isLure,
+		bars + `<script>bar.addEventListener("click", () => bar.classList.toggle("open"))</script>`:          "!svg.redirect",
+	} {
+		picture := `<svg xmlns="http://www.w3.org/2000/svg">` + content + "</svg>"
+		cases = append(cases, excuseCase{"a@x.test", "Content-Type: image/svg+xml; name=a.svg\n\n" + picture, want})
+	}
+	checkExcuses(t, cases)
+}
+
 func TestPagesInArchives(t *testing.T) {
 	for pages, want := range map[int]string{1: isLure, 3: noLure} {
 		var archive bytes.Buffer
@@ -65,6 +79,10 @@ func TestPagesInArchives(t *testing.T) {
 		for i := range pages {
 			file, _ := w.Create(fmt.Sprintf("%d.html", i))
 			fmt.Fprintf(file, `<html><meta http-equiv="refresh" content="0;url=https://a.test/%d">`, i)
+		}
+		for i := range 3 { // icons are no pages
+			file, _ := w.Create(fmt.Sprintf("%d.svg", i))
+			fmt.Fprint(file, `<svg xmlns="http://www.w3.org/2000/svg"><rect/></svg>`)
 		}
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
