@@ -123,6 +123,18 @@ func TestCustomersOfOneProvider(t *testing.T) {
 	s.want(letter{client: "192.0.2.1", from: "pest@gmail.com"}, "")
 }
 
+// A provider's servers also send for other domains, and send the bounces of forged mail.
+func TestProvidersGoodMailCountsForItsServers(t *testing.T) {
+	const server = "192.0.2.1"
+	s := newSite(t)
+	s.write(60, letter{client: server, from: "friend@gmail.com", outcome: good})
+	s.write(1, letter{client: server, from: "a@customer.test", to: many("gone%d@y.test", 22), outcome: filter.Outcome{Verdict: "refused_by_server"}})
+	s.write(1, letter{client: server, from: "guess@gmail.com", to: "ann@y.test " + many("gone%d@z.test", 400), outcome: good})
+	s.want(letter{client: server, from: "bo@gmail.com"}, "")
+	s.write(30, letter{client: server, from: "a@spammer.test", outcome: bad})
+	s.want(letter{client: server, from: "bo@gmail.com"}, "bad address 0.8")
+}
+
 func TestOneFactScoresOnce(t *testing.T) {
 	s := newSite(t)
 	s.write(1, letter{client: "192.0.2.1", from: "a@once.test", to: many("u%d@y.test", 50), outcome: bad})
