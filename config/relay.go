@@ -76,7 +76,7 @@ type Outgoing struct {
 
 type Suspend struct {
 	Unknown *int `key:"unknown" min:"0" doc:"Unknown recipients within an hour, if they are 30 % of the sender's. 0: never. Unset at all levels: 20."`
-	Refused *int `key:"refused" min:"0" doc:"Messages within an hour that were rejected as spam or malware. 0: never. Unset at all levels: 5."`
+	Refused *int `key:"refused" min:"0" doc:"Messages within an hour that were rejected as spam or malware. Those for the same recipients count once. 0: never. Unset at all levels: 5."`
 }
 
 type Leak struct {

@@ -200,10 +200,31 @@ func TestWhatCountsAsRefused(t *testing.T) {
 				if len(p.List()) > 0 {
 					t.Errorf("case %d: suspended after %d", i, n)
 				}
-				p.begin(ann, false, "p@far.test").end(c.o, false)
+				p.begin(ann, false, w.some(1, "p")...).end(c.o, false)
 			}
 			if a := p.begin(ann, false, "p@far.test"); (a.stopped[byRefused] == 1) != c.counts {
 				t.Errorf("case %d: %v", i, a.stopped)
+			}
+		})
+	}
+}
+
+func TestRefusalsCountOnceForTheSameRecipients(t *testing.T) {
+	for rule, suspends := range map[string]bool{"dnsbl.links": false, "links.listed": false, "literal.gtube": true} {
+		smtptest.Bubble(t, func(t *testing.T) {
+			w := newWorld(t, 0, 0)
+			pods, o := []*pod{w.start(), w.start()}, filter.Outcome{Verdict: rejected, Rule: rule, Threshold: 15}
+			for n := range 10 {
+				desk := []string{"help@it.test", "boss@it.test"}
+				pods[n%2].begin(ann, false, desk[n%2], desk[1-n%2]).end(o, false)
+				pods[n%2].begin(bea, false, append(w.some(1, "p"), desk...)...).end(o, false)
+				pass(time.Second)
+			}
+			if a := pods[0].begin(ann, false, "p@far.test"); (a.stopped[byRefused] == 1) != suspends {
+				t.Errorf("%s, to the same recipients: %v", rule, a.stopped)
+			}
+			if a := pods[0].begin(bea, false, "p@far.test"); a.stopped[byRefused] != 1 {
+				t.Errorf("%s, with a new victim each time: %v", rule, a.stopped)
 			}
 		})
 	}

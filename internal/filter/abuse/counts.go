@@ -155,7 +155,7 @@ func (t *counts) findOwn(k key, m measure, id uint64) *cell {
 	return nil
 }
 
-// addOnce counts a recipient for the time of span from now on, but not a second time.
+// addOnce counts a recipient, or a set of them, for the time of span from now on, but not a second time.
 func (t *counts) addOnce(k key, m measure, id uint64, span time.Duration) {
 	t.version++
 	if c := t.findOwn(k, m, id); c != nil {
