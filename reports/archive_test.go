@@ -54,7 +54,7 @@ func TestArchiveHasAllVotes(t *testing.T) {
 	results := map[Result]int{}
 	for i := range uint64(40) {
 		s := d.message(i)
-		d.learn(&evidence{source: byTrap, network: "192.0.2.0/24", sketch: s})
+		d.learn(&evidence{network: "192.0.2.0/24", sketch: s})
 		for _, r := range []Report{{User: "a@y.test", Tenant: "y"}, {}, {Undo: i%2 == 0}} {
 			r.Sketch = s
 			_, _, result, _ := d.Submit(t.Context(), r)

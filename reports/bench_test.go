@@ -11,7 +11,7 @@ import (
 func BenchmarkRenew(b *testing.B) {
 	d := newDesk(b, cluster.New(cluster.Config{}), noon())
 	for n := range uint64(10_000) {
-		d.learn(&evidence{source: byTrap, network: fmt.Sprint(n % 1000), sketch: d.message(n)})
+		d.learn(&evidence{network: fmt.Sprint(n % 1000), sketch: d.message(n)})
 	}
 	for b.Loop() {
 		d.Renew()

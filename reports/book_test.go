@@ -150,9 +150,7 @@ func TestVotes(t *testing.T) {
 		return Report{User: name + "@" + tenant, Tenant: tenant}
 	}
 	signed := func(r Report, domain string) Report { r.Domain = domain; return r }
-	from := func(source source, network, domain string) evidence {
-		return evidence{source: source, network: network, domain: domain}
-	}
+	from := func(network, domain string) evidence { return evidence{network: network, domain: domain} }
 	for _, c := range []struct {
 		name    string
 		votes   []any // Report, evidence
@@ -165,15 +163,12 @@ func TestVotes(t *testing.T) {
 		{"one user under three names", []any{user("a", "y"), user("A", "y"), user("a+x", "y")}, fingerprint.Score, "", ""},
 		{"who takes it back", []any{user("a", "y"), user("b", "y"), user("c", "y"), Report{Ham: true, User: "a@y", Tenant: "y"}}, fingerprint.Disputed, "", ""},
 		{"who was alone and takes it back", []any{user("a", "y"), Report{Ham: true, User: "a@y", Tenant: "y"}}, fingerprint.None, "", ""},
-		{"one mail to a trap", []any{from(byTrap, "n1", "")}, fingerprint.Score, "", ""},
-		{"two from one network", []any{from(byTrap, "n1", ""), from(byTrap, "n1", "")}, fingerprint.Score, "", ""},
-		{"from two networks", []any{from(byTrap, "n1", ""), from(byTrap, "n2", "")}, fingerprint.Refuse, "", ""},
-		{"two refusals", []any{from(byRefusal, "n1", ""), from(byRefusal, "n2", "")}, fingerprint.Score, "", ""},
-		{"three refusals", []any{from(byRefusal, "n1", ""), from(byRefusal, "n2", ""), from(byRefusal, "n3", "")}, fingerprint.Refuse, "", ""},
-		{"a network that did both", []any{from(byRefusal, "n1", ""), from(byTrap, "n1", ""), from(byRefusal, "n2", "")}, fingerprint.Score, "", ""},
+		{"one mail to a trap", []any{from("n1", "")}, fingerprint.Score, "", ""},
+		{"two from one network", []any{from("n1", ""), from("n1", "")}, fingerprint.Score, "", ""},
+		{"from two networks", []any{from("n1", ""), from("n2", "")}, fingerprint.Refuse, "", ""},
 		{"all from one sender", []any{signed(user("a", "y"), "news.test"), signed(user("b", "y"), "news.test")}, fingerprint.Score, "", "news.test"},
-		{"copies of what he writes", []any{from(byTrap, "n1", "news.test"), from(byTrap, "n2", "")}, fingerprint.Refuse, "", "news.test"},
-		{"a report gives him no text", []any{signed(user("a", "y"), "news.test"), from(byTrap, "n1", ""), from(byTrap, "n2", "")}, fingerprint.Refuse, "", ""},
+		{"copies of what he writes", []any{from("n1", "news.test"), from("n2", "")}, fingerprint.Refuse, "", "news.test"},
+		{"a report gives him no text", []any{signed(user("a", "y"), "news.test"), from("n1", ""), from("n2", "")}, fingerprint.Refuse, "", ""},
 		{"two senders", []any{signed(user("a", "y"), "one.test"), signed(user("b", "y"), "two.test")}, fingerprint.Score, "", ""},
 	} {
 		d := newDesk(t, cluster.New(cluster.Config{}), noon())
@@ -290,7 +285,7 @@ func TestFlood(t *testing.T) {
 	smtptest.Slow(t)
 	d := newDesk(t, cluster.New(cluster.Config{}), noon())
 	for n := range uint64(mostEvidence + 100) {
-		d.learn(&evidence{source: byTrap, network: fmt.Sprint(n % 1000), sketch: d.message(n)})
+		d.learn(&evidence{network: fmt.Sprint(n % 1000), sketch: d.message(n)})
 	}
 	if d.evidence != mostEvidence {
 		t.Errorf("%d votes by evidence", d.evidence)

@@ -104,11 +104,14 @@ func textOf(n int) string {
 	return b.String() + "\r\n"
 }
 
-// TestLearnedFromMail: mail to traps and refused mail are evidence, unless the refusal followed from
-// a campaign, an operator's rule or a single list.
+// TestLearnedFromMail: only mail to traps is evidence. No rejection is, in shadow mode or not.
 func TestLearnedFromMail(t *testing.T) {
-	rejected := func(rule string, findings ...policy.Finding) filter.Outcome {
-		return filter.Outcome{Verdict: "rejected", Rule: rule, Findings: findings}
+	outcome := func(verdict string, shadow policy.Action, rules ...string) filter.Outcome {
+		o := filter.Outcome{Verdict: verdict, Shadow: shadow, Rule: rules[0]}
+		for _, rule := range rules {
+			o.Findings = append(o.Findings, policy.Finding{Rule: rule, Score: 5})
+		}
+		return o
 	}
 	for i, c := range []struct {
 		name string
@@ -120,14 +123,10 @@ func TestLearnedFromMail(t *testing.T) {
 		{"to a trap", "a@x.test", "old@y.test", filter.Outcome{Verdict: "refused_by_server"}, fingerprint.Refuse},
 		{"a bounce to a trap", "", "old@y.test", filter.Outcome{Verdict: "refused_by_server"}, fingerprint.None},
 		{"delivered", "a@x.test", "b@y.test", filter.Outcome{Verdict: "delivered"}, fingerprint.None},
-		{"a virus", "a@x.test", "b@y.test", rejected(infected, policy.Finding{Rule: infected}), fingerprint.Refuse},
-		{"a virus in shadow mode", "a@x.test", "b@y.test", filter.Outcome{Verdict: "delivered", Shadow: policy.Reject, Findings: []policy.Finding{{Rule: infected}}}, fingerprint.Refuse},
-		{"a forged sender", "a@x.test", "b@y.test", rejected(forged, policy.Finding{Rule: forged}), fingerprint.Refuse},
-		{"one list", "a@x.test", "b@y.test", rejected("dnsbl.a", policy.Finding{Rule: "dnsbl.a", Score: 5}), fingerprint.None},
-		{"two lists", "a@x.test", "b@y.test", rejected("dnsbl.a", policy.Finding{Rule: "dnsbl.a", Score: 5}, policy.Finding{Rule: "dnsbl.b", Score: 5}), fingerprint.Refuse},
-		{"two lists that allow", "a@x.test", "b@y.test", rejected("user.x", policy.Finding{Rule: "dnsbl.a", Score: -5}, policy.Finding{Rule: "dnsbl.b", Score: -5}), fingerprint.None},
-		{"what was known", "a@x.test", "b@y.test", rejected("fuzzy.campaign", policy.Finding{Rule: infected}), fingerprint.None},
-		{"an operator's rule", "a@x.test", "b@y.test", rejected("user.x"), fingerprint.None},
+		{"a virus", "a@x.test", "b@y.test", outcome("rejected", policy.Deliver, "antivirus.infected"), fingerprint.None},
+		{"a virus in shadow mode", "a@x.test", "b@y.test", outcome("delivered", policy.Reject, "antivirus.infected"), fingerprint.None},
+		{"a forgery in shadow mode", "a@x.test", "b@y.test", outcome("delivered", policy.Reject, "auth.forged"), fingerprint.None},
+		{"two lists in shadow mode", "a@x.test", "b@y.test", outcome("delivered", policy.Reject, "dnsbl.a", "dnsbl.b"), fingerprint.None},
 	} {
 		d := newDesk(t, cluster.New(cluster.Config{}), noon())
 		d.learnGood()
@@ -140,31 +139,6 @@ func TestLearnedFromMail(t *testing.T) {
 		}
 		if state != c.want {
 			t.Errorf("%s: %s, want %s", c.name, state, c.want)
-		}
-	}
-}
-
-// TestForgedNotice: somebody forges a bank's notice again and again, and the bank's own notices still
-// pass.
-func TestForgedNotice(t *testing.T) {
-	d := newDesk(t, cluster.New(cluster.Config{}), noon())
-	d.learnGood()
-	forgery := witness{{Method: "dmarc", Result: "fail", Domain: "bank.test", Policy: "reject"}}
-	for _, client := range []string{"192.0.2.1", "198.51.100.1", "203.0.113.1"} {
-		pass(t, d, nil, passage{client: client, from: "a@x.test", to: []string{"b@y.test"}, text: textOf(1), identities: forgery, outcome: filter.Outcome{
-			Verdict: "rejected", Rule: forged, Findings: []policy.Finding{{Rule: forged}},
-		}})
-	}
-	for _, c := range []struct {
-		domain string
-		want   bool // it is refused
-	}{{"bank.test", false}, {"other.test", true}} {
-		r := pass(t, d, nil, passage{client: "192.0.2.9", from: "a@" + c.domain, to: []string{"b@y.test"}, text: textOf(1), identities: witness{
-			{Method: "dkim", Result: "pass", Domain: c.domain, Authenticates: true},
-		}})
-		refused := slices.ContainsFunc(r.findings, func(f policy.Finding) bool { return f.Force == policy.Reject })
-		if refused != c.want {
-			t.Errorf("from %s: %+v", c.domain, r.findings)
 		}
 	}
 }

@@ -213,7 +213,7 @@ func TestEvidenceGivesWayToPeople(t *testing.T) {
 	d := newRoomyDesk(t, m, nil, ticking())
 	room, _ := m.ReportRoom()
 	for n := range uint64(2 * room) {
-		d.learn(&evidence{source: byTrap, network: fmt.Sprint(n), sketch: d.message(2000 + n)})
+		d.learn(&evidence{network: fmt.Sprint(n), sketch: d.message(2000 + n)})
 	}
 	if used := countRegisters(m); used > room+room/floodShare+1 {
 		t.Errorf("a flood takes %d registers of %d", used, room)

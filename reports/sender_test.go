@@ -35,6 +35,7 @@ type mailing struct {
 	fields string  // further ones, each with its line end
 	body   string  // empty: a new text
 	points float64 // of other modules
+	result string  // of DKIM and SPF; empty: pass
 }
 
 // A delivery is what became of a mailing.
@@ -46,6 +47,9 @@ type delivery struct {
 	stored  []byte
 	sketch  *fingerprint.Sketch
 }
+
+// trap is the spamtrap of an office.
+const trap = "old@y.test"
 
 // An office is a pod with the modules that ask who the sender is. A sender is known after one clean message.
 type office struct {
@@ -96,12 +100,13 @@ func (o *office) send(m mailing) (d delivery) {
 	author := sender.Identify(sender.Facts{From: [][]byte{[]byte(m.from)}}).Author
 	d.rcpt, m.body = cmp.Or(m.rcpt, "ann@y.test"), cmp.Or(m.body, o.newText())
 	e := filter.Envelope{ID: fmt.Sprint("m.", o.sent), Size: -1}
-	proofs := witness{{Method: "dkim", Result: "pass", Domain: policy.DomainOf(author), Authenticates: true}}
+	result := cmp.Or(m.result, "pass")
+	proofs := witness{{Method: "dkim", Result: result, Domain: policy.DomainOf(author), Authenticates: result == "pass"}}
 	if m.path != "<>" {
 		e.From = path(o.t, cmp.Or(m.path, author))
-		proofs = append(proofs, filter.Identity{Method: "spf", Result: "pass", Domain: e.From.Domain(), Authenticates: true})
+		proofs = append(proofs, filter.Identity{Method: "spf", Result: result, Domain: e.From.Domain(), Authenticates: result == "pass"})
 	}
-	learning := &Module{Desk: o.Desk, Authenticates: true, Receipts: o.receipts}
+	learning := &Module{Desk: o.Desk, Authenticates: true, Receipts: o.receipts, Traps: []string{trap}}
 	finding := &fuzzy.Module{Catalogue: o.catalogue, Authenticates: true, Refuses: o.Refuses, Objects: o.Objects, IsLocal: o.IsLocal, Spares: o.Spares}
 	finding.Sketched = func(s *filter.Session, e *filter.Envelope, sketch *fingerprint.Sketch) {
 		d.sketch = sketch
@@ -129,10 +134,17 @@ func (o *office) send(m mailing) (d delivery) {
 	}
 	d.Disposition, d.placing = o.policy.Decide(&policy.Case{Findings: findings, Stage: policy.AtEnd}), sender.PlacingOfRun(run)
 	d.stored = []byte("X-Sluice-Id: " + e.ID + "\r\n" + strings.Join(run.Fields(), "") + message)
+	verdict := d.Action.Verdict()
+	if d.rcpt == trap {
+		verdict = "refused_by_server"
+	}
 	run.Ended(filter.Outcome{
-		Verdict: d.Action.Verdict(), Rule: d.Rule, Score: d.Score, Threshold: d.Threshold, Tagged: d.Action == policy.Tag, Findings: findings,
-		Recipients: []filter.RecipientOutcome{{To: to[0].To, Verdict: d.Action.Verdict()}},
+		Verdict: verdict, Rule: d.Rule, Score: d.Score, Threshold: d.Threshold, Tagged: d.Action == policy.Tag, Findings: findings,
+		Recipients: []filter.RecipientOutcome{{To: to[0].To, Verdict: verdict}},
 	})
+	for len(o.queue) > 0 {
+		o.learn(<-o.queue)
+	}
 	return d
 }
 

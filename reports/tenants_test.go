@@ -136,7 +136,7 @@ func TestAudience(t *testing.T) {
 			h.accuse("b.test", 1, "", textOf(1))
 			h.accuse("c.test", 1, "", textOf(1))
 		}, "fuzzy.similar"},
-		"a trap":      {func(h host, s *fingerprint.Sketch) { h.learn(&evidence{source: byTrap, network: "n", sketch: s}) }, "fuzzy.similar"},
+		"a trap":      {func(h host, s *fingerprint.Sketch) { h.learn(&evidence{network: "n", sketch: s}) }, "fuzzy.similar"},
 		"an operator": {func(h host, s *fingerprint.Sketch) { h.Take(Report{Sketch: s}) }, "fuzzy.campaign"},
 	} {
 		h := newHost(t)
@@ -162,10 +162,10 @@ func TestMixedReport(t *testing.T) {
 func TestForgedNoticeStaysOwned(t *testing.T) {
 	h := newHost(t)
 	for i := range 3 {
-		h.learn(&evidence{source: byRefusal, network: fmt.Sprint(i), domain: "bank.test", sketch: h.sketch([]string{textOf(1)})})
+		h.learn(&evidence{network: fmt.Sprint(i), domain: "bank.test", sketch: h.sketch([]string{textOf(1)})})
 	}
 	h.accuse("bad.test", 1, "own.test", textOf(1))
-	if got := h.write("bank.test", textOf(1), nil, "y.test"); got != "" {
+	if got := h.write("bank.test", textOf(1), nil, "y.test"); strings.Contains(got, "fuzzy.") {
 		t.Errorf("the bank's own notice: %q", got)
 	}
 }

@@ -10,7 +10,7 @@ func TestNewsletterThatReachesATrap(t *testing.T) {
 	o := newOffice(t)
 	for issue := range 4 {
 		letter := mailing{from: "news@garden.test", body: o.newText(), points: 7} // tagged mail makes nobody known
-		o.learn(&evidence{source: byTrap, network: "n1", domain: "garden.test", sketch: o.send(letter).sketch})
+		o.learn(&evidence{network: "n1", domain: "garden.test", sketch: o.send(letter).sketch})
 		o.Renew()
 		if rules := o.send(letter).rules; slices.Contains(rules, "fuzzy.similar") {
 			t.Errorf("issue %d has %v", issue, rules)

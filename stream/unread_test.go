@@ -66,6 +66,36 @@ func TestI4UnreadStateDefersWhatItCouldChange(t *testing.T) {
 	}
 }
 
+// A copyFinder finds a campaign in each message.
+type copyFinder struct{ witnessing }
+
+func (copyFinder) Name() string { return "fuzzy" }
+
+func (m copyFinder) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
+	ch.Publish(policy.Finding{Rule: "fuzzy.campaign", Force: policy.Reject})
+	return m.witnessing.Open(s, e, ch)
+}
+
+// A known sender's copy would only be tagged.
+func TestUnreadStandingDefersACopy(t *testing.T) {
+	t.Parallel()
+	notes := new(missingNotes)
+	s := startSluice(t, startServer(t, nil), withModules(t, filter.Entry{Module: copyFinder{}}), func(c *config) { c.notes = notes })
+	for _, row := range []struct {
+		isMissed   bool
+		from, want string
+	}{{false, "proven", "550 "}, {true, "proven", "451 4.3.5"}, {true, "anybody", "550 "}} {
+		notes.missed.Store(row.isMissed)
+		c := s.dial()
+		c.Do("MAIL FROM:<" + row.from + "@shop.test>")
+		c.Do("RCPT TO:<ann@y.test>")
+		got := c.Data("From: news@shop.test\r\n\r\nHello\r\n")
+		if c.Quit(); !strings.HasPrefix(got, row.want) {
+			t.Errorf("%+v: %s", row, got)
+		}
+	}
+}
+
 // A blaming module passes on whether each message counts against its sender.
 type blaming struct {
 	witnessing

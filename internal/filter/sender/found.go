@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"net/netip"
+	"slices"
 
 	"sluice/filter"
 	"sluice/filter/sites"
@@ -84,6 +85,9 @@ func (m Module) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) 
 		if i.Method == "spf" {
 			sc.spf[0] = i
 		}
+		if i.Result == "temperror" {
+			sc.silent = append(sc.silent, filter.RegisteredDomain(i.Domain))
+		}
 	})
 	Doubted.Subscribe(ch, func(struct{}) { sc.doubted = true })
 	return sc
@@ -100,6 +104,7 @@ type scanner struct {
 	from     Reader
 	header   Header
 	spf      [1]filter.Identity
+	silent   []string // registered domains whose name servers have failed
 	received [][]byte
 }
 
@@ -145,6 +150,10 @@ func (s *scanner) publishPlacing(found Sender) {
 	placing, newTo := s.place(found, room[:0])
 	if s.doubted {
 		placing.applyDoubt()
+	}
+	if found.Name == "" && slices.Contains(s.silent, filter.RegisteredDomain(policy.DomainOf(found.Author))) {
+		claimed, _ := s.module.place(Sender{Name: NameOf(found.Author, s.module.Sites)}, claim{}, s.envelope, nil)
+		placing.MayBeKnown = claimed.MayBeKnown
 	}
 	warn(found, newTo, s.envelope, s.channel)
 	Placed.Publish(s.channel, placing)
