@@ -51,6 +51,7 @@ var togetherRows = [][]togetherRow{{
 	{"lost 250", (*together).retryAfterLostReply},
 }, {
 	{"late tag", (*together).tagLate},
+	{"known sender's copy", (*together).tagKnownSendersCopy},
 	{"learning", (*together).learnFromReports},
 	{"learning from folders", (*together).learnFromFolders},
 }, {
@@ -66,6 +67,7 @@ var ownPodRows = []togetherRow{
 	{"protection", (*together).switchProtection},
 	{"new tenant", (*together).provisionTenant},
 	{"outgoing mail again", (*together).retryOutgoing},
+	{"honest account", (*together).spareHonestAccount},
 	{"stolen account", (*together).stopStolenAccount},
 	{"answer and bounce", (*together).expectAnswer},
 	{"one digest", (*together).sendOneDigest},

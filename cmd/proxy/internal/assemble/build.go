@@ -99,14 +99,8 @@ func (b *builder) buildChains(ctx context.Context) (err error) {
 			entries = m.build(b)
 			in.Entries = append(in.Entries, entries...)
 		}
-		switch b.outgoing = true; {
-		case b.Guard == nil:
-		case m.origins&outgoing != 0:
-			out.Entries = append(out.Entries, m.build(b)...)
-		case m.origins&outgoingContent != 0:
-			for _, e := range entries {
-				out.Entries = append(out.Entries, onlyContent(e))
-			}
+		if b.outgoing = true; b.Guard != nil {
+			out.Entries = append(out.Entries, b.buildOutgoing(&m, entries)...)
 		}
 	}
 	in.Entries = append(in.Entries, b.Extra...)
@@ -114,6 +108,24 @@ func (b *builder) buildChains(ctx context.Context) (err error) {
 		out.Chain, err = filter.New(out.Entries...)
 	}
 	return err
+}
+
+// buildOutgoing returns the entries of a module for outgoing mail, given those for incoming mail.
+func (b *builder) buildOutgoing(m *module, ofIncoming []filter.Entry) (entries []filter.Entry) {
+	switch {
+	case m.origins&outgoing != 0:
+		entries = m.build(b)
+	case m.origins&outgoingContent != 0:
+		for _, e := range ofIncoming {
+			entries = append(entries, onlyContent(e))
+		}
+	}
+	if m.origins&noAbuseReports != 0 {
+		for i := range entries {
+			entries[i] = exceptAbuseReports(entries[i])
+		}
+	}
+	return entries
 }
 
 // authenticates reports whether the chain that is being built has the module auth.

@@ -45,11 +45,15 @@ routes: [{domains: [y.test], servers: [{address: "127.0.0.1:9"}], tls: none}]
 	return l
 }
 
-// listModules returns the names in a chain, with a star for each module that only reads content.
+// listModules returns the names in a chain, with a star for each module that only reads content, and a question
+// mark for each that leaves out reports to abuse desks.
 func listModules(c Chain) string {
 	var names []string
 	for _, e := range c.Entries {
 		name := e.Module.Name()
+		if skipper, is := e.Module.(reportSkipper); is {
+			name, e.Module = name+"?", skipper.Module
+		}
 		if _, is := e.Module.(contentReader); is {
 			name += "*"
 		}
@@ -84,12 +88,12 @@ antivirus: {engines: [{name: clamav, address: "127.0.0.1:9"}]}
 		{
 			settings, all,
 			"content literal attachment sender headers links banned protected starter learned fuzzy reports connection auth dnsbl reputation replies greylist antivirus vault",
-			"outgoing content literal attachment leak sender headers links replies fuzzy* dnsbl* antivirus*",
+			"outgoing content literal attachment leak sender headers links replies fuzzy?* dnsbl?* antivirus*",
 		},
 		{
 			settings + "learned: {model: " + filepath.Join(t.TempDir(), "none") + "}\n", all,
 			"content literal attachment sender headers links banned protected starter fuzzy reports learned connection auth dnsbl reputation replies greylist antivirus vault",
-			"outgoing content literal attachment leak sender headers links replies fuzzy* learned* dnsbl* antivirus*",
+			"outgoing content literal attachment leak sender headers links replies fuzzy?* learned?* dnsbl?* antivirus*",
 		},
 	} {
 		l := mustLoad(t, c.extra)
