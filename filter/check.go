@@ -85,12 +85,13 @@ func (b *board) start(ctx context.Context, taskOf func(*Channel) task) {
 	b.settle()
 }
 
-// settle records that one task is no longer awaited. After the last task it seals the board.
+// settle records that one task is no longer awaited. After the last check it seals the board. That of content is
+// sealed by Run.FinishBy.
 func (b *board) settle() {
 	b.mu.Lock()
 	b.awaited--
 	last := b.awaited == 0
-	b.sealed = b.sealed || last
+	b.sealed = b.sealed || last && b.keeps
 	cancel, settled := b.cancel, b.settled
 	b.mu.Unlock()
 	if last && cancel != nil {

@@ -72,7 +72,7 @@
 // of data Content passes on what it held back. Then the scanners that need not wait finish in chain
 // order (Ready). The others start after that, at the same time, so their events come from several
 // goroutines: events of one publisher stay in order, but a subscriber may be called by two
-// publishers at once.
+// publishers at once. Last, a built-in scanner may conclude from what the others have found out.
 //
 // Findings are sorted by subject (connection, HELO, sender, content), then by module in chain
 // order, then in the order they were published. So a verdict does not depend on how the message is

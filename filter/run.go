@@ -229,8 +229,24 @@ func (r *Run) FinishBy(ctx context.Context, deadline time.Time) []policy.Finding
 	if waits {
 		r.finishOthers(ctx, deadline)
 	}
+	for i := range r.channels {
+		r.channels[i].conclude()
+	}
 	r.content.seal()
 	return r.Findings()
+}
+
+// A concluder is a built-in Scanner whose findings depend on those who wait, and must not be lost if these miss their
+// deadline. Conclude runs on the session's goroutine, and must not wait.
+type concluder interface {
+	Conclude(stage.Stage)
+}
+
+func (ch *Channel) conclude() {
+	if c, is := ch.scanner.(concluder); is && !ch.failed.Load() {
+		defer ch.recovered()
+		c.Conclude(stage.End)
+	}
 }
 
 // finishOthers finishes the scanners that are not Ready, at the same time.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"sluice/fingerprint"
+	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
@@ -50,6 +51,7 @@ func TestKnownSendersCopyIsOnlyTagged(t *testing.T) {
 			o.want("a stranger's copy while his DNS fails", mailing{from: "a@silent.test", body: text, result: "temperror"}, policy.Reject)
 			o.want("the partner's copy", mailing{from: partner, body: text}, policy.Tag)
 			o.want("the same while his DNS fails", mailing{from: partner, body: text, result: "temperror"}, policy.Tag)
+			o.want("the same without authentication in time", mailing{from: partner, body: text, result: "late"}, policy.Tag)
 			if d := o.send(mailing{from: partner}); d.Action != policy.Deliver || d.placing.Standing != sender.Familiar {
 				t.Errorf("his next letter: %v, and his standing is %d", d.Action, d.placing.Standing)
 			}
@@ -63,7 +65,19 @@ func TestKnownSendersCopyIsOnlyTagged(t *testing.T) {
 func TestOperatorRejectsKnownSendersCopy(t *testing.T) {
 	o, text := newAccusingOffice(t, accusers["three users"])
 	o.Take(Report{Sketch: o.send(mailing{from: "a@stranger.test", body: text}).sketch})
+	o.want("the same without authentication in time", mailing{from: partner, body: text, result: "late"}, policy.Reject)
 	o.want("the partner's copy", mailing{from: partner, body: text}, policy.Reject)
+}
+
+func TestOperatorsReportEndsTheLenience(t *testing.T) {
+	o, text := newAccusingOffice(t, accusers["three users"])
+	d := o.send(mailing{from: partner})
+	r := Report{Sketch: d.sketch, Submission: &reported.Submission{}}
+	o.Trace(t.Context(), &r, d.stored, nil)
+	if _, _, _, err := o.Submit(t.Context(), r); err != nil {
+		t.Fatal(err)
+	}
+	o.want("his copy of the users' campaign", mailing{from: partner, body: text}, policy.Reject)
 }
 
 // The spamtraps' campaign takes the place of the feed's in the catalogue.

@@ -35,7 +35,7 @@ type mailing struct {
 	fields string  // further ones, each with its line end
 	body   string  // empty: a new text
 	points float64 // of other modules
-	result string  // of DKIM and SPF; empty: pass
+	result string  // of DKIM and SPF; empty: pass; late: there is none in time
 }
 
 // A delivery is what became of a mailing.
@@ -78,6 +78,9 @@ func (a authenticator) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Ch
 }
 
 func (a authenticator) Finish(ctx context.Context) error {
+	if a.witness[0].Result == "late" {
+		return context.DeadlineExceeded
+	}
 	err := a.testimony.Finish(ctx)
 	sender.Found.Publish(a.channel, sender.Identify(sender.Facts{From: [][]byte{[]byte(a.from)}, Envelope: a.envelope, Identities: a.witness}))
 	return err
@@ -114,7 +117,8 @@ func (o *office) send(m mailing) (d delivery) {
 	}
 	chain, err := filter.New(filter.Entry{Module: filter.Content{}}, sender.Module{Known: &sender.Known{Memory: o.memory}}.Entry(),
 		filter.Entry{Module: headers.Module{Authenticates: true}}, filter.Entry{Module: links.Module{Authenticates: true}}, finding.Entry(), learning.Entry(),
-		filter.Entry{Module: authenticator{testimony: testimony{witness: proofs}, from: m.from}}, reputation.Module{Memory: o.memory, OnlyKnown: true}.Entry())
+		filter.Entry{Module: authenticator{testimony: testimony{witness: proofs}, from: m.from}, OnFailure: policy.Open},
+		reputation.Module{Memory: o.memory, OnlyKnown: true}.Entry())
 	if err != nil {
 		o.t.Fatal(err)
 	}

@@ -73,6 +73,9 @@ func (copyFinder) Name() string { return "fuzzy" }
 
 func (m copyFinder) Open(s *filter.Session, e *filter.Envelope, ch *filter.Channel) filter.Scanner {
 	ch.Publish(policy.Finding{Rule: "fuzzy.campaign", Force: policy.Reject})
+	if strings.Contains(e.From.Local(), "imposed") {
+		sender.Imposed.Publish(ch, struct{}{})
+	}
 	return m.witnessing.Open(s, e, ch)
 }
 
@@ -84,7 +87,7 @@ func TestUnreadStandingDefersACopy(t *testing.T) {
 	for _, row := range []struct {
 		isMissed   bool
 		from, want string
-	}{{false, "proven", "550 "}, {true, "proven", "451 4.3.5"}, {true, "anybody", "550 "}} {
+	}{{false, "proven", "550 "}, {true, "proven", "451 4.3.5"}, {true, "anybody", "550 "}, {true, "proven-imposed", "550 "}} {
 		notes.missed.Store(row.isMissed)
 		c := s.dial()
 		c.Do("MAIL FROM:<" + row.from + "@shop.test>")

@@ -75,10 +75,13 @@ func (tx *transaction) restsOnUnread(c *policy.Case) bool {
 		return false
 	}
 	best := *c
-	// An unread report may dispute a campaign, and an unread standing may show that the sender's copies are only tagged.
-	best.Findings = slices.DeleteFunc(slices.Concat(c.Findings, missed), func(f policy.Finding) bool { return f.Module == "fuzzy" })
+	best.Findings = slices.Concat(c.Findings, missed)
 	if mayAllow {
 		best.Personal.Listing = policy.Allowed
+	}
+	// Reports are kept with the lists, and one may dispute a campaign. An unread standing may show that a copy is only to be tagged.
+	if _, isImposed := sender.Imposed.LastOfRun(tx.run); mayAllow || !isImposed {
+		best.Findings = slices.DeleteFunc(best.Findings, func(f policy.Finding) bool { return f.Module == "fuzzy" })
 	}
 	action := tx.setup.Policy.Decide(&best).Action
 	return action != policy.Reject && action != policy.Discard

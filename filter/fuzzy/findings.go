@@ -9,11 +9,6 @@ import (
 	"sluice/policy"
 )
 
-// needsSender reports whether a finding depends on who sent the message.
-func (s *scanner) needsSender() bool {
-	return s.module.Authenticates && slices.ContainsFunc(s.matches, func(m fingerprint.Match) bool { return m.Owned() || !s.isImposed(&m) })
-}
-
 // isImposed reports whether an operator or a feed stands behind a match, and not only users or spamtraps.
 func (s *scanner) isImposed(m *fingerprint.Match) bool {
 	return m.Facts.Operator || s.module.Catalogue.InFeed(m.ID)
@@ -74,6 +69,9 @@ func (s *scanner) publishMatches(tenant, from string, publish func(policy.Findin
 		f := Rules.Finding(rule, m.ID.String())
 		if s.isLocal(m.ID) || s.isLenient(m) { // a tag must not end his standing, or his next copy would be rejected
 			sender.Disliked.Publish(s.channel, struct{}{})
+		}
+		if rule == ruleCampaign && s.isImposed(m) {
+			sender.Imposed.Publish(s.channel, struct{}{})
 		}
 		if !s.isFirm(m) {
 			f.Leeway = f.Score - s.findFirmPoints(rule, from)

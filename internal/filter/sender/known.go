@@ -99,11 +99,12 @@ const ofTenant, ofOperator, first, stop, pardon, filed, filedForAll, firstHere, 
 
 // A status is what a tenant knows of a sender.
 type status struct {
-	standing   Standing
-	unreported Standing // what that would be without the records of reports
-	vouched    bool     // people have called his mail good
-	introduced bool     // as in Placing
-	stopped    bool
+	standing    Standing
+	unreported  Standing // what that would be without the records of reports
+	vouched     bool     // people have called his mail good
+	introduced  bool     // as in Placing
+	stopped     bool
+	isCondemned bool // an operator has reported him
 	// isNew holds until After has passed since his first clean message to the tenant, or somebody of it has written to
 	// him, vouched for him or filed his mail. While Redis does not answer, nobody is new.
 	isNew bool
@@ -160,7 +161,7 @@ func (k *Known) lookUp(tenant string, s Sender, w *witness) status {
 // inherit returns the status of mail that was passed on, given that of its author.
 func (s status) inherit(author status) status {
 	if s.unreported == Stranger && !s.stopped {
-		s.unreported = author.unreported
+		s.unreported, s.isCondemned = author.unreported, s.isCondemned || author.isCondemned
 	}
 	if s.standing == Stranger && !s.stopped || author.standing == Reported && !s.vouched {
 		s.standing, s.vouched = author.standing, author.vouched
@@ -190,6 +191,7 @@ func (k *Known) readStatus(tenant, name string, values []byte, ages []time.Durat
 		values[filed] == seen || k.Relays && values[written] == seen
 	s.standing, s.isNew = k.standingBy(values, ages), !acquainted && ages[firstHere] >= 0
 	s.vouched = s.standing == Familiar && (values[ofTenant] == vouched || values[ofOperator] == vouched)
+	s.isCondemned = s.standing == Reported && values[ofOperator] == doubted
 	s.introduced = s.vouched || k.isCorrespondent(values)
 	return s
 }

@@ -11,4 +11,5 @@ const (
 	Mail
 	Rcpt
 	Greylist
+	End // all scanners have finished, or their time is over
 )
