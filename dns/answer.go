@@ -42,6 +42,8 @@ var staleAnswers = metrics.NewCounter("sluice_dns_stale_answers_total")
 type question struct {
 	name string
 	kind uint16
+	// isForStub: it is about a route's server, so systemd-resolved may answer by itself. See isHiddenByStub.
+	isForStub bool
 }
 
 // newQuestion returns the question for a name. It returns false if the name is invalid.
@@ -57,7 +59,7 @@ func newQuestion(name string, kind uint16) (question, bool) {
 		}
 	}
 	name = strings.ToLower(name) + "."
-	return question{escapes.Replace(name), kind}, isName(name)
+	return question{name: escapes.Replace(name), kind: kind}, isName(name)
 }
 
 // escapes spells a name as package dns spells it in answers, which would otherwise never match their question.

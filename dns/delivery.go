@@ -39,6 +39,9 @@ func (r *Resolver) LookupDANE(ctx context.Context, host string, port uint16) (re
 // which they count.
 func (r *Resolver) signedNames(ctx context.Context, host string) ([]string, error) {
 	host = strings.ToLower(strings.TrimSuffix(host, "."))
+	if r.isHiddenByStub(host) { // its addresses are never authentic, but the stub may validate its TLSA records
+		return []string{host}, nil
+	}
 	a := r.lookup(ctx, host, dns.TypeA, forSecureRoute)
 	if IsNotFound(a.error()) {
 		a = r.lookup(ctx, host, dns.TypeAAAA, forSecureRoute)

@@ -44,10 +44,15 @@ func (r *Resolver) resolve(q question, p purpose) *answer {
 	until := time.Now().Add(r.settings.Load().Timeout)
 	a := &answer{authentic: true, life: longestLife}
 	for hops := maxAliases; hops >= 0; {
-		m, err := r.exchange(q, p, until)
+		servers, isBehindStub := r.chooseServers(q)
+		if len(servers) == 0 {
+			return failed(errNoneBehindStub, nil)
+		}
+		m, err := r.exchange(servers, q, p, until)
 		if err != nil {
 			return failed(err, nil)
 		}
+		a.authentic = a.authentic && !isBehindStub // nobody has chosen to trust the way to those servers
 		if q.name = a.read(m, q, &hops); q.name == "" {
 			return a
 		}
@@ -72,8 +77,7 @@ type reply struct {
 // answer, or an error if each server reported an error or was silent.
 //
 // Nearly always the first server answers in time, so the caller's goroutine asks it.
-func (r *Resolver) exchange(q question, p purpose, until time.Time) (m *dns.Msg, err *net.DNSError) {
-	servers := r.servers()
+func (r *Resolver) exchange(servers []string, q question, p purpose, until time.Time) (m *dns.Msg, err *net.DNSError) {
 	first := r.first(len(servers))
 	ctx, cancel := deadline.After(r.ctx, time.Until(until))
 	defer cancel()

@@ -34,7 +34,7 @@ func FuzzAnswer(f *testing.F) {
 			return
 		}
 		for _, kind := range []uint16{dns.TypeA, dns.TypeAAAA, dns.TypeMX, dns.TypeTXT, dns.TypePTR, dns.TypeTLSA} {
-			q, hops := question{"x.test.", kind}, maxAliases
+			q, hops := question{name: "x.test.", kind: kind}, maxAliases
 			a := &answer{life: longestLife}
 			alias := a.read(m, q, &hops)
 			if a.life < 0 || a.life > longestLife || alias != "" && len(a.records) > 0 {

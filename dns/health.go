@@ -200,7 +200,7 @@ func (r *Resolver) probe(ctx context.Context, server string) {
 func (r *Resolver) askRoot(ctx context.Context, server string) string {
 	ctx, cancel := context.WithTimeout(ctx, r.settings.Load().Timeout/2)
 	defer cancel()
-	if got := r.try(ctx, []string{server}, 0, question{".", dns.TypeNS}); got.err != nil {
+	if got := r.try(ctx, []string{server}, 0, question{name: ".", kind: dns.TypeNS}); got.err != nil {
 		return reasonOf(ctx, got.err)
 	}
 	return ""

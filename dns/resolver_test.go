@@ -274,7 +274,7 @@ func TestCacheIsBounded(t *testing.T) {
 		r.cache.clear()
 		before := smtptest.Heap()
 		for i := range names {
-			q := question{fmt.Sprintf("invented%d.list.of.somebody.test.", i), dns.TypeTXT}
+			q := question{name: fmt.Sprintf("invented%d.list.of.somebody.test.", i), kind: dns.TypeTXT}
 			a := &answer{err: errNotFound}
 			for range records {
 				a.records = append(a.records, &dns.TXT{Hdr: dns.RR_Header{Name: strings.Clone(q.name)}, Txt: []string{strings.Repeat("x", 100)}})

@@ -1,7 +1,7 @@
 package dns
 
 import (
-	"bufio"
+	"bytes"
 	"errors"
 	"io/fs"
 	"net"
@@ -14,76 +14,101 @@ import (
 	"github.com/miekg/dns"
 )
 
-// A system reads how this machine looks up names: resolv.conf, which is read again when it has
-// changed, and the hosts file, which is read for each look-up.
+// A system reads how this machine looks up names. Each file is read again when it has changed.
 type system struct {
 	resolvConf, hosts string // paths
+	behindStub        string // the path of the resolv.conf with the servers that systemd-resolved asks
+	hostname          func() (string, error)
 
+	conf, confBehindStub parsedFile[dns.ClientConfig]
+	addresses            parsedFile[hostTable]
+}
+
+// A parsedFile is what a file said when it was last read.
+type parsedFile[T any] struct {
 	mu      sync.Mutex // guards the rest
-	conf    *dns.ClientConfig
-	changed time.Time // and size, of resolvConf when it was read
+	content *T
+	changed time.Time // and size, of the file when it was read
 	size    int64
 }
 
-// config returns the content of resolv.conf. If that is missing or has no server, the server is
-// this machine (resolv.conf(5)). While it cannot be read, its last content counts.
-func (s *system) config() *dns.ClientConfig {
+// read returns the content of a file. A missing one counts as empty. While it cannot be read, its last content counts.
+func (f *parsedFile[T]) read(path string, parse func([]byte) *T) *T {
 	var changed time.Time
 	var size int64
-	if info, err := os.Stat(s.resolvConf); err == nil {
+	if info, err := os.Stat(path); err == nil {
 		changed, size = info.ModTime(), info.Size()
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.conf != nil && changed.Equal(s.changed) && size == s.size {
-		return s.conf
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.content != nil && changed.Equal(f.changed) && size == f.size {
+		return f.content
 	}
-	conf, err := dns.ClientConfigFromFile(s.resolvConf)
+	text, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // perhaps no descriptor is free
-		if s.conf != nil {
-			return s.conf
+		if f.content != nil {
+			return f.content
 		}
 		size = -1 // so that it is read again
 	}
+	f.content, f.changed, f.size = parse(text), changed, size
+	return f.content
+}
+
+// config returns the content of resolv.conf.
+func (s *system) config() *dns.ClientConfig { return s.conf.read(s.resolvConf, parseResolvConf) }
+
+// parseResolvConf returns the content of a resolv.conf, with a port in each server.
+func parseResolvConf(text []byte) *dns.ClientConfig {
+	conf, err := dns.ClientConfigFromReader(bytes.NewReader(text))
 	if err != nil {
-		conf = &dns.ClientConfig{Port: "53", Ndots: 1}
+		return &dns.ClientConfig{Ndots: 1}
 	}
 	for i, server := range conf.Servers {
 		conf.Servers[i] = net.JoinHostPort(server, conf.Port)
 	}
-	if len(conf.Servers) == 0 {
-		conf.Servers = []string{"127.0.0.1:53"}
-	}
-	s.conf, s.changed, s.size = conf, changed, size
 	return conf
 }
 
-// host returns the addresses of a host in /etc/hosts.
-func (s *system) host(name string) (found []netip.Addr) {
-	f, err := os.Open(s.hosts)
-	if err != nil {
-		return nil
-	}
-	defer f.Close()
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		line, _, _ := strings.Cut(lines.Text(), "#")
+// A hostTable has the addresses of the names in /etc/hosts, and their names for reverse look-ups, which have none.
+// All are in lower case, with a dot at the end.
+type hostTable map[string][]netip.Addr
+
+func parseHosts(text []byte) *hostTable {
+	table := hostTable{}
+	for line := range strings.Lines(string(text)) {
+		line, _, _ = strings.Cut(line, "#")
 		words := strings.Fields(line)
-		for i, word := range words {
-			if i > 0 && strings.EqualFold(strings.TrimSuffix(word, "."), name) {
-				if a, err := netip.ParseAddr(words[0]); err == nil {
-					found = append(found, a.Unmap())
-				}
-				break
-			}
+		if len(words) < 2 {
+			continue
+		}
+		address, err := netip.ParseAddr(words[0])
+		if err != nil {
+			continue
+		}
+		for _, name := range words[1:] {
+			table[dns.CanonicalName(name)] = append(table[dns.CanonicalName(name)], address.Unmap())
+		}
+		if reverse, err := dns.ReverseAddr(words[0]); err == nil {
+			table[reverse] = nil
 		}
 	}
-	return found
+	return &table
 }
 
-// servers returns the servers to ask, at least one.
+// lookUpHosts returns what /etc/hosts has for a name. The caller must not change the addresses.
+func (s *system) lookUpHosts(name string) (addresses []netip.Addr, isListed bool) {
+	addresses, isListed = (*s.addresses.read(s.hosts, parseHosts))[dns.CanonicalName(name)]
+	return addresses, isListed
+}
+
+// servers returns the servers to ask, at least one. If resolv.conf has none, that is this machine (resolv.conf(5)).
 func (r *Resolver) servers() []string {
 	if configured := r.settings.Load().Servers; len(configured) > 0 {
 		return configured
 	}
-	return r.system.config().Servers
+	if listed := r.system.config().Servers; len(listed) > 0 {
+		return listed
+	}
+	return []string{"127.0.0.1:53"}
 }

@@ -1,0 +1,107 @@
+package dns
+
+import (
+	"context"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/miekg/dns"
+)
+
+// A stubbedHost has systemd-resolved. Each server answers with its own address, and calls that authentic.
+type stubbedHost struct {
+	*Resolver
+	t *testing.T
+}
+
+func newStubbedHost(t *testing.T) stubbedHost {
+	h, dir := stubbedHost{New(Settings{}), t}, t.TempDir()
+	t.Cleanup(h.Close)
+	h.system = system{
+		resolvConf: filepath.Join(dir, "resolv.conf"), hosts: filepath.Join(dir, "hosts"), behindStub: filepath.Join(dir, "behind"),
+		hostname: func() (string, error) { return "Kernel.y.test", nil },
+	}
+	h.attempt = func(_ context.Context, server string, q question) (*dns.Msg, *net.DNSError) {
+		address, _, _ := net.SplitHostPort(server)
+		if address == "192.0.2.66" {
+			return nil, &net.DNSError{Err: "connection refused", IsTemporary: true}
+		}
+		data := map[uint16]string{dns.TypeA: "A " + address, dns.TypeTXT: "TXT " + address, dns.TypePTR: "PTR " + address + ".test.",
+			dns.TypeMX: "MX 0 mx.test.", dns.TypeTLSA: "TLSA 3 1 1 00"}[q.kind]
+		m := &dns.Msg{MsgHdr: dns.MsgHdr{AuthenticatedData: true}}
+		if rr, _ := dns.NewRR(q.name + " 60 " + data); data != "" {
+			m.Answer = []dns.RR{rr}
+		}
+		return m, nil
+	}
+	h.write(h.system.resolvConf, "nameserver 127.0.0.53\noptions edns0 trust-ad\nsearch .\n")
+	h.write(h.system.behindStub, "nameserver 192.0.2.53\n")
+	h.write(h.system.hosts, "127.0.1.1 MX.y.test mx # by cloud-init\n2001:db8::1 y.test.\n")
+	return h
+}
+
+func (h stubbedHost) write(path, text string) {
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		h.t.Fatal(err)
+	}
+	h.cache.clear()
+}
+
+func (h stubbedHost) want(what, got, want string) {
+	h.t.Helper()
+	if !strings.HasPrefix(got, want) {
+		h.t.Errorf("%s: %s, want %s", what, got, want)
+	}
+}
+
+func (h stubbedHost) findAsked(name string) string { return shown(h.LookupTXT(h.t.Context(), name)) }
+
+func TestOwnNamesAreAskedBehindTheStub(t *testing.T) {
+	const stub, behind = "127.0.0.53", "192.0.2.53"
+	h, ctx := newStubbedHost(t), t.Context()
+	for name, want := range map[string]string{"mx.y.test": behind, "Y.test.": behind, "kernel.y.test": behind, "_dmarc.y.test": stub, "cloud-init": stub} {
+		h.want(name, h.findAsked(name), want)
+	}
+	for address, want := range map[string]string{"127.0.1.1": behind, "2001:db8::1": behind, "192.0.2.7": stub} {
+		h.want(address, shown(h.LookupAddr(ctx, address)), want)
+	}
+	h.want("the host as others see it", shown(h.LookupHost(ctx, "kernel.y.test")), behind)
+	h.want("the same host as a route's server", shown(h.LookupServer(ctx, "kernel.y.test")), stub)
+	h.want("a route's server in /etc/hosts", shown(h.LookupServer(ctx, "mx.y.test")), "127.0.1.1")
+
+	h.write(h.system.resolvConf, "nameserver 127.0.0.53\nnameserver 192.0.2.9\n")
+	h.want("with a further server", h.findAsked("y.test"), stub)
+	h.Set(Settings{Servers: []string{stub + ":53"}})
+	h.want("with dns.servers", h.findAsked("y.test"), stub)
+}
+
+func TestOnlyTheStubIsTrustedToValidate(t *testing.T) {
+	h, ctx := newStubbedHost(t), t.Context()
+	if _, authentic, err := h.LookupExchangers(ctx, "y.test"); authentic || err != nil {
+		t.Errorf("MX from behind the stub: authentic is %t, %v", authentic, err)
+	}
+	if records, authentic, err := h.LookupTLSA(ctx, "mx.y.test", 25); len(records) != 1 || !authentic {
+		t.Errorf("DANE for a route's server: %v, %t, %v", records, authentic, err)
+	}
+	if records, _, err := h.LookupDANE(ctx, "mx.y.test", 25); len(records) != 1 {
+		t.Errorf("DANE for outgoing mail: %v, %v", records, err)
+	}
+}
+
+func TestFailureBehindTheStubIsTemporary(t *testing.T) {
+	h := newStubbedHost(t)
+	for list, want := range map[string]string{
+		"nameserver 192.0.2.66\n": "!failed", "# No DNS servers known.\n": "!failed", "nameserver 192.0.2.66\nnameserver 192.0.2.54\n": "192.0.2.54",
+	} {
+		h.write(h.system.behindStub, list)
+		h.want(list, h.findAsked("y.test"), want)
+		h.want("another name", h.findAsked("z.test"), "127.0.0.53")
+	}
+	if err := os.Remove(h.system.behindStub); err != nil {
+		t.Fatal(err)
+	}
+	h.want("without the list", h.findAsked("mx.y.test"), "!failed")
+}
