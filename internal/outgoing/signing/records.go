@@ -142,13 +142,19 @@ type recordCheck struct {
 // the DNS knows them.
 func (c *recordCheck) checkSource(ctx context.Context, s Source) (all []Report) {
 	addresses, err := c.findAddresses(ctx, s.Name)
-	if a := s.Address.Unmap(); a.IsValid() && (a.IsGlobalUnicast() && !a.IsPrivate() || len(addresses) == 0) {
-		addresses, err = []netip.Addr{a}, nil
+	if bound := s.Address.Unmap(); isPublishable(bound) {
+		addresses, err = []netip.Addr{bound}, nil
+	} else if bound.IsValid() {
+		addresses = slices.DeleteFunc(addresses, func(a netip.Addr) bool { return a.Is4() != bound.Is4() })
 	}
+	hasAny := len(addresses) > 0
+	addresses = slices.DeleteFunc(addresses, func(a netip.Addr) bool { return !isPublishable(a) })
 	c.addresses[s] = addresses
 	switch {
 	case isUnanswered(err):
 		all = append(all, Report{Record: "PTR", Name: s.Name, Problem: unanswered})
+	case len(addresses) == 0 && hasAny: // as with split DNS
+		all = append(all, Report{Record: "PTR", Name: s.Name, Works: true, Problem: "this name has no public address here, so neither PTR nor SPF records are checked"})
 	case len(addresses) == 0:
 		all = append(all, Report{Record: "PTR", Name: s.Name, Problem: "this name has no address, so neither PTR nor SPF records are checked; give it the address from which mail leaves"})
 	}
@@ -157,6 +163,9 @@ func (c *recordCheck) checkSource(ctx context.Context, s Source) (all []Report) 
 	}
 	return all
 }
+
+// isPublishable reports whether receivers can see an address: it is not loopback, link-local, private or unspecified.
+func isPublishable(a netip.Addr) bool { return a.IsGlobalUnicast() && !a.IsPrivate() }
 
 func (c *recordCheck) findAddresses(ctx context.Context, host string) (all []netip.Addr, err error) {
 	found, err := c.resolver.LookupIPAddr(ctx, host)
@@ -197,17 +206,17 @@ func (c *recordCheck) checkPTR(ctx context.Context, a netip.Addr, helo string) R
 	return r
 }
 
-// checkSPF checks that a domain allows all addresses from which its mail leaves. It returns nothing if
-// none is known.
+// checkSPF checks that a domain allows all addresses from which its mail leaves. If none is known, it only reports a
+// missing record, and advises one with the hosts' names.
 func (c *recordCheck) checkSPF(ctx context.Context, s Sender) []Report {
 	report := func(problem, publish string) []Report {
 		return []Report{{Record: "SPF", Name: s.Domain, Works: problem == "", Problem: problem, Publish: publish}}
 	}
-	if !slices.ContainsFunc(s.Sources, func(source Source) bool { return len(c.addresses[source]) > 0 }) {
-		return nil
-	}
-	var missing []string
+	var missing, unplaced []string // terms
 	for _, source := range s.Sources {
+		if term := "a:" + strings.ToLower(source.Name); len(c.addresses[source]) == 0 && !slices.Contains(unplaced, term) {
+			unplaced = append(unplaced, term)
+		}
 		for _, a := range c.addresses[source] {
 			result, err := spf.CheckHostWithSender(a.AsSlice(), source.Name, "postmaster@"+s.Domain, spf.WithContext(ctx), spf.WithResolver(c.resolver))
 			term := map[bool]string{true: "ip4:", false: "ip6:"}[a.Is4()] + a.String()
@@ -221,17 +230,21 @@ func (c *recordCheck) checkSPF(ctx context.Context, s Sender) []Report {
 			}
 		}
 	}
-	if len(missing) == 0 {
+	hasAddress := slices.ContainsFunc(s.Sources, func(source Source) bool { return len(c.addresses[source]) > 0 })
+	if hasAddress && len(missing) == 0 {
 		return report("", "")
 	}
-	terms := strings.Join(missing, " ")
 	texts, err := c.resolver.LookupTXT(ctx, s.Domain)
-	if isUnanswered(err) {
+	i, terms := slices.IndexFunc(texts, spfVersion.MatchString), strings.Join(missing, " ")
+	switch {
+	case !hasAddress && (len(s.Sources) == 0 || i >= 0 || isUnanswered(err)):
+		return nil
+	case isUnanswered(err):
 		return report(unanswered, "")
-	}
-	if i := slices.IndexFunc(texts, spfVersion.MatchString); i >= 0 {
+	case i >= 0:
 		return report("the record lacks "+terms, formatTXT(s.Domain, "v=spf1 "+terms+texts[i][len("v=spf1"):]))
 	}
+	terms = strings.Join(slices.Concat(missing, unplaced), " ")
 	none := report("no record (add all others who send for the domain)", formatTXT(s.Domain, "v=spf1 "+terms+" ~all"))
 	none[0].Missing = true
 	return none

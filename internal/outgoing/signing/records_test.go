@@ -72,6 +72,31 @@ func TestCheckRecords(t *testing.T) {
 	}
 }
 
+func TestOnlyPublicAddressesAreAdvised(t *testing.T) {
+	const inner = "mx.test. IN A 127.0.1.1\nmx.test. IN A 10.0.0.5\nmx.test. IN AAAA fe80::1\nmx.test. IN AAAA fd00::1\n"
+	for _, c := range []struct{ bound, zone, want string }{
+		{"", inner, "v=spf1 a:mx.test ~all"},
+		{"0.0.0.0", "", "v=spf1 a:mx.test ~all"},
+		{"10.0.0.5", "", "v=spf1 a:mx.test ~all"},
+		{"", inner + `x.test. IN TXT "v=spf1 ip4:192.0.2.1 -all"`, ""}, // split DNS
+		{"", inner + "mx.test. IN A 192.0.2.1", "1.2.0.192.in-addr.arpa. IN PTR mx.test. v=spf1 ip4:192.0.2.1 ~all"},
+		{"0.0.0.0", "mx.test. IN A 192.0.2.1\nmx.test. IN AAAA 2001:db8::1", "1.2.0.192.in-addr.arpa. IN PTR mx.test. v=spf1 ip4:192.0.2.1 ~all"},
+	} {
+		server := smtptest.StartDNS(t, strings.FieldsFunc(c.zone, func(r rune) bool { return r == '\n' })...)
+		resolver, source := dns.New(dns.Settings{Servers: []string{server.Addr}}), Source{Name: "mx.test"}
+		source.Address, _ = netip.ParseAddr(c.bound)
+		var advice []string
+		for _, r := range NewKeyring(nil, holderOf, nil).CheckRecords(t.Context(), resolver, []Sender{{"x.test", []Source{source}}}) {
+			if r.Record != "DMARC" && r.Publish != "" {
+				advice = append(advice, strings.Trim(strings.TrimPrefix(r.Publish, "x.test. IN TXT "), `"`))
+			}
+		}
+		if resolver.Close(); strings.Join(advice, " ") != c.want {
+			t.Errorf("bound to %q, with %q: %q, want %q", c.bound, c.zone, advice, c.want)
+		}
+	}
+}
+
 func TestCheckHostNames(t *testing.T) {
 	server := smtptest.StartDNS(t, "mx.test. IN A 192.0.2.1", "out.test. IN A 192.0.2.2", `out.test. IN TXT "v=spf1 a -all"`)
 	resolver := dns.New(dns.Settings{Servers: []string{server.Addr}})
