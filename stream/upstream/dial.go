@@ -42,7 +42,7 @@ func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*ses
 		if fault == nil {
 			p.dialled(ctx, pl.route.Name, dialOK)
 			pl.good.Store(&addr)
-			u.spent = addr.Is6() && pl.prefersIPv4() // so that the next message tries IPv4 again
+			u.spent = addr.Is6() && p.prefersIPv4(pl) // so that the next message tries IPv4 again
 			u.bind(ctx)
 			return u, nil
 		}
@@ -126,17 +126,18 @@ func (p *Servers) addresses(ctx context.Context, pl *pool) ([]netip.Addr, error)
 			all[0], all[i] = all[i], all[0]
 		}
 	}
-	if pl.prefersIPv4() {
+	if p.prefersIPv4(pl) {
 		sortIPv4First(all)
 	}
 	return all, nil
 }
 
-// prefersIPv4 reports whether IPv6 is only a last resort for the pool's host.
+// prefersIPv4 reports whether IPv6 is only a last resort for the pool's host, as it is for the MX hosts of outgoing mail.
 //
 // QUIRK: Microsoft 365 has AAAA records, but its connectors know a gateway only by IPv4 addresses.
-func (pl *pool) prefersIPv4() bool {
-	return !pl.route.SourceAddress.IsValid() && hosted.Find(pl.name, pl.route.TLSName) == hosted.Microsoft
+func (p *Servers) prefersIPv4(pl *pool) bool {
+	isOutgoingMX := p.relay != nil && pl.route.MX
+	return !pl.route.SourceAddress.IsValid() && (isOutgoingMX || hosted.Find(pl.name, pl.route.TLSName) == hosted.Microsoft)
 }
 
 func sortIPv4First(all []netip.Addr) {

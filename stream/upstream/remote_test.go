@@ -46,8 +46,7 @@ func TestRemoteIPv4First(t *testing.T) {
 	o := newOutside(t)
 	o.listens["::1"] = answeringAt(o, "six.test")
 	o.publish("both.test. 60 IN AAAA ::1", "both.test. 60 IN A 127.0.1.200")
-	o.settings.Timeouts.PoolAge = 1
-	for range 2 { // also after IPv6 has worked
+	for range 2 { // also after IPv6 has worked, whose session is not kept
 		wantReplies(t, o.send("pat@both.test"), "250")
 	}
 	if got := strings.Join(o.dialled, " "); got != "127.0.1.200 ::1 127.0.1.200 ::1" {

@@ -211,6 +211,25 @@ func TestChooseTLS(t *testing.T) {
 	}
 }
 
+func TestPostfixWithoutIPv6SendsByIPv4(t *testing.T) {
+	for settings, want := range map[string]string{
+		"inet_protocols = all": "invalid IP", "inet_protocols = ipv4": "0.0.0.0", "inet_protocols = all\nsmtp/unix/inet_protocols = ipv4": "0.0.0.0",
+	} {
+		t.Run(settings, func(t *testing.T) {
+			h := newHost(t)
+			if _, err := fmt.Sscanf(h.server, "127.0.0.1:%d", &h.PostfixPort); err != nil {
+				t.Fatal(err)
+			}
+			h.installPostfix(h.server + " inet n - y - - smtpd -o " + trustSluice + "\n")
+			h.taken, h.outputs["postconf -Px"] = nil, settings
+			h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
+			if r := h.load().Policy.RelayRoutes(); len(r) != 1 || r[0].SourceAddress.String() != want || !r[0].MX {
+				t.Error(h.snapshot()[ConfigFile])
+			}
+		})
+	}
+}
+
 func TestWayBack(t *testing.T) {
 	const (
 		file    = "routes: [{servers: [{address: \"127.0.0.1:10035\"}]}]\nlisteners: [{address: \":25\"}, {address: \"127.0.0.1:10036\"}]\nbroken: [\n"

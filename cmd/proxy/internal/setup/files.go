@@ -199,7 +199,8 @@ func (p *Plan) formatConfig() ([]byte, error) {
 		"IsMicrosoft": p.server.isMicrosoft(), "HasMilter": p.hasMilter(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
 		"Engines": p.formatEngines(), "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(), "Aliases": p.listAliases(),
 		"IsContainer": p.isContainer, "ContainerMark": containerMark, "Listen": p.chooseMailAddress(), "RequiresTLS": p.requiresTLS, "Sources": p.listSourceAddresses(),
-		"State": stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
+		"SendsOnlyByIPv4": p.sendsOnlyByIPv4(),
+		"State":           stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
 	})
 	return out.Bytes(), err
 }

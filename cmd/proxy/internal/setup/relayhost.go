@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -47,6 +48,12 @@ func (p *Plan) listSourceAddresses() (all []netip.Addr) {
 		all = appendNew(all, p.host.Addresses...)
 	}
 	return slices.DeleteFunc(all, func(a netip.Addr) bool { return !a.Is4() || !a.IsGlobalUnicast() })
+}
+
+// sendsOnlyByIPv4 reports whether the Postfix behind Sluice does without IPv6 when it sends. People choose that because
+// large providers reject mail from an IPv6 address without PTR and SPF records.
+func (p *Plan) sendsOnlyByIPv4() bool {
+	return p.isBehind && cmp.Or(p.postfix.settings["smtp/unix/inet_protocols"], p.postfix.settings["inet_protocols"]) == "ipv4"
 }
 
 // formatSending returns the step that has outgoing mail signed.
