@@ -165,12 +165,14 @@ groups:
         # On a pod's first day, the lack of an ordered certificate is only advice.
         expr: |
           sluice_tls_cert_expiry_timestamp_seconds - time() < 14 * 86400
+          unless sluice_tls_cert_expiry_timestamp_seconds - time() > sluice_tls_cert_lifetime_seconds / 4
           unless (sluice_tls_cert_expiry_timestamp_seconds == 0 and on (instance) sluice_problem_severity{code="acme_failing"} == 1)
         labels: {severity: warning, code: certificate_expires}
         annotations: {summary: "Certificate {{ $labels.name }} expires in {{ $value | humanizeDuration }}"}
       - alert: SluiceCertificateExpiresSoon
         expr: |
           sluice_tls_cert_expiry_timestamp_seconds - time() < 3 * 86400
+          unless sluice_tls_cert_expiry_timestamp_seconds - time() > sluice_tls_cert_lifetime_seconds / 8
           unless (sluice_tls_cert_expiry_timestamp_seconds == 0 and on (instance) sluice_problem_severity{code="acme_failing"} == 1)
         labels: {severity: critical}
         annotations: {summary: "Certificate {{ $labels.name }} expires in {{ $value | humanizeDuration }}"}

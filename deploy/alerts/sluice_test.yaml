@@ -112,6 +112,23 @@ tests:
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 25m}
 
+  - name: certificates of six days
+    interval: 1m
+    input_series:
+      - {series: 'sluice_tls_cert_expiry_timestamp_seconds{name="two days left"}', values: 172800x10}
+      - {series: 'sluice_tls_cert_lifetime_seconds{name="two days left"}', values: 518400x10}
+      - {series: 'sluice_tls_cert_expiry_timestamp_seconds{name="a day left"}', values: 86400x10}
+      - {series: 'sluice_tls_cert_lifetime_seconds{name="a day left"}', values: 518400x10}
+      - {series: 'sluice_tls_cert_expiry_timestamp_seconds{name="an hour left"}', values: 3600x10}
+      - {series: 'sluice_tls_cert_lifetime_seconds{name="an hour left"}', values: 518400x10}
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing",alertname=~"SluiceCertificate.*"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="SluiceCertificateExpires",name="a day left"}', value: 1}
+          - {labels: '{alertname="SluiceCertificateExpires",name="an hour left"}', value: 1}
+          - {labels: '{alertname="SluiceCertificateExpiresSoon",name="an hour left"}', value: 1}
+
   - name: hosts with settings of their own
     interval: 1m
     input_series:

@@ -3,13 +3,10 @@ package daemon
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
 	"net/http"
 	"strings"
 	"time"
-
-	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/cluster/acme"
@@ -42,13 +39,6 @@ func (c *certificates) openACME(conf site.Config, stores *storage, pod *pod, pha
 			}
 		},
 		report: func(_ context.Context, r *report) { reportACME(c.manager.State(), began, stores.clock.Machine(), r) },
-		gauges: func(w io.Writer) {
-			end := 0.0 // so that the alerts of an expiring certificate also tell of a missing one
-			if s := c.manager.State(); s.Issued {
-				end = float64(s.Certificate.Leaf.NotAfter.Unix())
-			}
-			metrics.WriteGaugeFloat64(w, `sluice_tls_cert_expiry_timestamp_seconds{name="acme"}`, end)
-		},
 	}
 }
 
@@ -68,7 +58,7 @@ func reportACME(s acme.State, began, now time.Time, r *report) {
 		failing.Subject = "self-signed"
 		r.add(failing, "Mail flows, but browsers and senders that follow MTA-STS reject it. An order takes up to 2 minutes.",
 			"There is no certificate from the CA yet; a self-signed one is used")
-	case s.Due && end.Sub(now) < certificateWarning:
+	case s.Due && isExpiring(s.Certificate.Leaf, now):
 		r.add(problem.Problem{Code: problem.CertificateExpires, Subject: "acme", Severity: problem.CriticalIf(!now.Before(end))},
 			"Sluice goes on trying to renew it.", "The certificate from the CA expires on %s", end.Format(time.DateOnly))
 	}

@@ -29,10 +29,15 @@ var certificateFailures = metrics.NewCounter("sluice_tls_cert_reload_failures_to
 const (
 	// certificateInterval is how often certificate files are checked: every minute.
 	certificateInterval = time.Minute
-	// certificateWarning is when an expiring certificate is reported: 14 days before its end.
-	// Automatic renewal happens earlier.
-	certificateWarning = 14 * 24 * time.Hour
+	// longestWarning is the earliest that an expiring certificate is reported: 14 days before its end.
+	longestWarning = 14 * 24 * time.Hour
 )
+
+// isExpiring reports whether a certificate has less than a quarter of its lifetime left, and less than longestWarning.
+// Automatic renewal happens earlier, when a third or a half is left.
+func isExpiring(leaf *x509.Certificate, now time.Time) bool {
+	return leaf.NotAfter.Sub(now) < min(longestWarning, leaf.NotAfter.Sub(leaf.NotBefore)/4)
+}
 
 // certificates are those that the sockets offer.
 type certificates struct {
@@ -137,12 +142,12 @@ func (c *certificates) reportCertificates(_ context.Context, r *report) {
 		r.say(problem.CertificateInvalid, "", "Correct the files. All certificates stay as they were until then.", "A certificate's files have changed, and cannot be used: %s", *why)
 	}
 	c.eachCertificate(func(name string, leaf *x509.Certificate) {
-		if left := time.Until(leaf.NotAfter); left < certificateWarning {
+		if now := time.Now(); isExpiring(leaf, now) {
 			whose := "listener " + name
 			if strings.HasPrefix(name, "route/") || name == "cluster/redis" {
 				whose = name
 			}
-			r.add(problem.Problem{Code: problem.CertificateExpires, Subject: name, Severity: problem.CriticalIf(left <= 0)},
+			r.add(problem.Problem{Code: problem.CertificateExpires, Subject: name, Severity: problem.CriticalIf(!now.Before(leaf.NotAfter))},
 				"After that day, clients that verify it refuse to connect. Renew it. The new files are loaded automatically.",
 				"The certificate of %s expires on %s", whose, leaf.NotAfter.Format(time.DateOnly))
 		}
@@ -150,9 +155,23 @@ func (c *certificates) reportCertificates(_ context.Context, r *report) {
 }
 
 func (c *certificates) writeCertificateGauges(w io.Writer) {
-	c.eachCertificate(func(name string, leaf *x509.Certificate) {
-		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_tls_cert_expiry_timestamp_seconds{name=%q}", name), float64(leaf.NotAfter.Unix()))
-	})
+	leaves := map[string]*x509.Certificate{}
+	if c.manager != nil {
+		// Until there is one, it ends at 0. So the alerts of an expiring certificate also tell of a missing one.
+		leaves["acme"] = &x509.Certificate{NotBefore: time.Unix(0, 0), NotAfter: time.Unix(0, 0)}
+		if s := c.manager.State(); s.Issued {
+			leaves["acme"] = s.Certificate.Leaf
+		}
+	}
+	c.eachCertificate(func(name string, leaf *x509.Certificate) { leaves[name] = leaf })
+	names := slices.Sorted(maps.Keys(leaves))
+	for _, name := range names {
+		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_tls_cert_expiry_timestamp_seconds{name=%q}", name), float64(leaves[name].NotAfter.Unix()))
+	}
+	for _, name := range names {
+		lifetime := leaves[name].NotAfter.Sub(leaves[name].NotBefore)
+		metrics.WriteGaugeFloat64(w, fmt.Sprintf("sluice_tls_cert_lifetime_seconds{name=%q}", name), lifetime.Seconds())
+	}
 }
 
 // eachCertificate calls expiry for the certificates of listeners, routes and Redis.

@@ -132,7 +132,7 @@ func TestMetricDocs(t *testing.T) {
 	// These are made when they are first counted.
 	later := []string{
 		"sluice_messages_total", "sluice_reject_total", "sluice_shadow_would_reject_total",
-		"sluice_tls_sessions_total", "sluice_upstream_dial_total", "sluice_tls_cert_expiry_timestamp_seconds",
+		"sluice_tls_sessions_total", "sluice_upstream_dial_total", "sluice_tls_cert_expiry_timestamp_seconds", "sluice_tls_cert_lifetime_seconds",
 		"sluice_cluster_snapshots_total", "sluice_scan_seconds", "sluice_signature_age_seconds",
 		"sluice_dnsbl_off", "sluice_dnsbl_queries_total", "sluice_notes_total", "sluice_tenant_messages_total", "sluice_tagged_total",
 		"sluice_feed_age_seconds", "sluice_fingerprint_reports_total", "sluice_store_failing", "sluice_store_requests_total",

@@ -257,6 +257,10 @@ func TestClientCertificateRenewal(t *testing.T) {
 	if want := fmt.Sprintf("sluice_tls_cert_expiry_timestamp_seconds{name=\"route/y.test\"} %v\n", float64(day(20).Unix())); !strings.Contains(page.String(), want) {
 		t.Errorf("no %s in\n%s", want, page.String())
 	}
+	lifetime := day(20).Sub(route().ClientCert.Leaf.NotBefore).Seconds()
+	if want := fmt.Sprintf("sluice_tls_cert_lifetime_seconds{name=\"route/y.test\"} %v\n", lifetime); !strings.Contains(page.String(), want) {
+		t.Errorf("no %s in\n%s", want, page.String())
+	}
 }
 
 func TestAdmin(t *testing.T) {
