@@ -55,3 +55,24 @@ func (g *together) retryOutgoing() {
 	}
 	g.await("the message in the console", func() bool { n, _ := g.search(2, "out@y.test"); return n >= 1 })
 }
+
+// nameUntrustedServer: outgoing mail waits at one pod for a root that is missing, and the status of another says so.
+func (g *together) nameUntrustedServer() {
+	far := &smtptest.Server{TLS: smtptest.NewCA().ServerConfig("mx.far.test")}
+	if err := far.Start(); err != nil {
+		g.t.Fatal(err)
+	}
+	defer far.Close()
+	g = startTogetherWith(g.t, g.redis.Another(g.t), fmt.Sprintf(`relay:
+  clients: [{name: office, networks: [127.0.0.1]}]
+  routes: [{domains: ["*"], servers: [{address: %q}], tls: verify, tls_name: mx.far.test}]
+`, far.Addr()))
+	c := smtptest.Dial(g.t, g.relays[0])
+	c.Hello()
+	c.Do("MAIL FROM:<ann@y.test>")
+	if reply := c.Do("RCPT TO:<kim@far.test>"); !strings.HasPrefix(reply, "451 4.7.5") {
+		g.t.Fatal(reply)
+	}
+	c.Quit()
+	g.awaitProblem(1, "is not trusted: far.test")
+}

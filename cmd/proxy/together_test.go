@@ -67,6 +67,7 @@ var ownPodRows = []togetherRow{
 	{"protection", (*together).switchProtection},
 	{"new tenant", (*together).provisionTenant},
 	{"outgoing mail again", (*together).retryOutgoing},
+	{"untrusted server", (*together).nameUntrustedServer},
 	{"honest account", (*together).spareHonestAccount},
 	{"stolen account", (*together).stopStolenAccount},
 	{"answer and bounce", (*together).expectAnswer},

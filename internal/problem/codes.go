@@ -78,6 +78,7 @@ const (
 	SettingDoubtful    Code = "setting_doubtful"
 	ConfigAdvice       Code = "config_advice"
 	DKIMPending        Code = "dkim_pending"
+	ServerUntrusted    Code = "server_untrusted"
 	StoreResealing     Code = "store_resealing"
 )
 
@@ -153,6 +154,7 @@ var kinds = map[Code]struct {
 	SettingDoubtful:    {Advice, 0},
 	ConfigAdvice:       {Advice, 0},
 	DKIMPending:        {Advice, 0},
+	ServerUntrusted:    {Advice, 0}, // any recipient can bring it about
 	StoreResealing:     {Advice, 0},
 }
 

@@ -2,6 +2,7 @@ package upstream
 
 import (
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"sluice/dns"
+	"sluice/internal/mail/roots"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -174,6 +176,10 @@ func remedy(fault *dialError) string {
 		return "set tls_name to a name that the certificate has"
 	}
 	if _, is := errors.AsType[x509.UnknownAuthorityError](fault); is {
+		// ca would replace all other roots, and a public CA's keys change.
+		if e, is := errors.AsType[*tls.CertificateVerificationError](fault); is && roots.IsFromPublicCA(e.UnverifiedCertificates[0]) {
+			return "the certificate is from a public CA, so leave out ca and pins; " + roots.DescribeRemedy(e.UnverifiedCertificates)
+		}
 		return "set ca to the file of the CA that signed the certificate, or tls: pin"
 	}
 	if e, is := errors.AsType[x509.CertificateInvalidError](fault); is && e.Reason == x509.Expired {

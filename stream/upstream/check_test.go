@@ -1,6 +1,9 @@
 package upstream
 
 import (
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"net"
 	"net/netip"
 	"strings"
@@ -61,6 +64,15 @@ func TestCheck(t *testing.T) {
 				t.Errorf("works: %v", results[0].Works)
 			}
 		})
+	}
+}
+
+func TestRemedyForAPublicCAIsItsRoot(t *testing.T) {
+	validated, _ := x509.ParseOID("2.23.140.1.2.1")
+	chain := []*x509.Certificate{{Policies: []x509.OID{validated}}, {Issuer: pkix.Name{CommonName: "Withdrawn Root"}}}
+	got := remedy(insecure(&tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: x509.UnknownAuthorityError{}}))
+	if !strings.Contains(got, `the root "Withdrawn Root" is missing here: get that root from the CA itself`) || strings.Contains(got, "tls: pin") {
+		t.Error(got)
 	}
 }
 

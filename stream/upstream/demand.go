@@ -10,6 +10,7 @@ import (
 
 	"sluice/dns"
 	"sluice/internal/mail/dane"
+	"sluice/internal/mail/roots"
 	"sluice/internal/outgoing/mtasts"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -147,7 +148,7 @@ func describeTLSFault(fault *dialError) string {
 	}
 	switch {
 	case isAboutCertificates(fault):
-		return "server's certificate is not trusted"
+		return roots.Untrusted
 	case fault.stage == atStartTLS:
 		return "STARTTLS failed"
 	case errors.Is(fault, errHandshake):

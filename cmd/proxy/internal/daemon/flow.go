@@ -25,18 +25,23 @@ import (
 
 // A mailFlow tells whether mail reaches the recipients' servers.
 type mailFlow struct {
-	site  *site.Site
-	watch *flow.Watch
+	site      *site.Site
+	watch     *flow.Watch
+	untrusted untrustedWatch
 }
 
 func newMailFlow(here *site.Site, resolver *dns.Resolver, pod *pod, keys seal.Keys) *mailFlow {
-	return &mailFlow{here, flow.New(flow.Config{Pods: pod, Keys: keys, HasDNS: func() bool { return hasWorkingResolver(resolver.Servers()) }})}
+	watch := flow.New(flow.Config{Pods: pod, Keys: keys, HasDNS: func() bool { return hasWorkingResolver(resolver.Servers()) }})
+	return &mailFlow{here, watch, newUntrustedWatch()}
 }
 
 func (f *mailFlow) hasDelivered() bool { return f.watch.HasDelivered(time.Now()) }
 
 // note learns from the end of a transaction.
-func (f *mailFlow) note(r *stream.Record) { f.watch.Record(r, f.site.Policy()) }
+func (f *mailFlow) note(r *stream.Record) {
+	f.watch.Record(r, f.site.Policy())
+	f.untrusted.note(r)
+}
 
 func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod, keeper *keeper, phase *phase) service {
 	f.watch.Keep = keeper.keep
@@ -71,6 +76,7 @@ func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod, keeper 
 				}
 			}
 			r.Problems = f.watch.Complete(r.Problems, isCut, routes, time.Now().UTC())
+			r.Problems = append(r.Problems, f.untrusted.listProblems(time.Now())...)
 			markFailingServers(r)
 		},
 	}

@@ -13,13 +13,13 @@ import (
 	"net/netip"
 	"net/smtp"
 	"net/textproto"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"sluice/dns"
 	"sluice/internal/mail/hosted"
+	"sluice/internal/mail/roots"
 	"sluice/internal/mail/proxyheader"
 	"sluice/internal/ui/manual"
 )
@@ -154,8 +154,8 @@ func (s *server) greet(ctx context.Context, roots *x509.CertPool, ip netip.Addr,
 func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 // chooseTLS pins only a key that no known CA has signed: a CA's certificate is renewed, often with a new key.
-func (s *server) chooseTLS(host string, chain []*x509.Certificate, roots *x509.CertPool, now time.Time) {
-	leaf, o := chain[0], x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: now}
+func (s *server) chooseTLS(host string, chain []*x509.Certificate, trusted *x509.CertPool, now time.Time) {
+	leaf, o := chain[0], x509.VerifyOptions{Roots: trusted, Intermediates: x509.NewCertPool(), CurrentTime: now}
 	for _, c := range chain[1:] {
 		o.Intermediates.AddCert(c)
 	}
@@ -165,23 +165,18 @@ func (s *server) chooseTLS(host string, chain []*x509.Certificate, roots *x509.C
 	_, err := leaf.Verify(o)
 	s.TLS = "verify"
 	switch {
-	case err != nil && !isFromPublicCA(leaf):
+	case err != nil && !roots.IsFromPublicCA(leaf):
 		sum := sha256.Sum256(leaf.RawSubjectPublicKeyInfo)
 		s.TLS, s.Pin = "pin", hex.EncodeToString(sum[:])
 	case now.After(leaf.NotAfter):
 		s.fault = "expired on " + leaf.NotAfter.Format(time.DateOnly) + ". Renew it"
 	case err != nil:
-		s.fault = fmt.Sprintf("is from a public CA, but cannot be verified (%q). Let the server send its whole chain (fullchain.pem), and install ca-certificates here", err.Error())
+		s.fault = fmt.Sprintf("is from a public CA, but cannot be verified (%q). Install ca-certificates here, and %s", err.Error(), manual.Locate(roots.DescribeRemedy(chain)))
 	case leaf.VerifyHostname(host) != nil:
 		if s.TLSName = chooseName(leaf); s.TLSName == "" {
 			s.fault = "has no host name. Get one with a name, or give --server an address that it has"
 		}
 	}
-}
-
-// isFromPublicCA reports whether a certificate names a policy of the CA/Browser Forum, as those of public CAs must.
-func isFromPublicCA(c *x509.Certificate) bool {
-	return slices.ContainsFunc(c.Policies, func(p x509.OID) bool { return strings.HasPrefix(p.String(), "2.23.140.1.") })
 }
 
 // chooseName returns a name for which a certificate is valid, or "".
