@@ -45,11 +45,14 @@ func (r *Resolver) resolve(q question, p purpose) *answer {
 	a := &answer{authentic: true, life: longestLife}
 	for hops := maxAliases; hops >= 0; {
 		servers, isBehindStub := r.chooseServers(q)
-		if len(servers) == 0 {
-			return failed(errNoneBehindStub, nil)
+		m, err := (*dns.Msg)(nil), errNoneBehindStub
+		if len(servers) > 0 {
+			m, err = r.exchange(servers, q, p, until)
 		}
-		m, err := r.exchange(servers, q, p, until)
 		if err != nil {
+			if isBehindStub {
+				r.suspect(behindStub)
+			}
 			return failed(err, nil)
 		}
 		a.authentic = a.authentic && !isBehindStub // nobody has chosen to trust the way to those servers

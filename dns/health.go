@@ -131,7 +131,7 @@ func reasonOf(ctx context.Context, err *net.DNSError) string {
 }
 
 // Servers returns the state of the name servers, in the order in which they are configured. Only
-// while Watch runs are all servers that fail found.
+// while Watch runs are all servers that fail found. Those behind systemd-resolved follow as one, while all of them fail.
 func (r *Resolver) Servers() []ServerState {
 	var all []ServerState
 	servers := r.servers()
@@ -140,6 +140,11 @@ func (r *Resolver) Servers() []ServerState {
 			r.health.change(server, func(s *serverHealth) { all = append(all, s.ServerState) })
 		}
 	}
+	r.health.change(behindStub, func(s *serverHealth) {
+		if !s.Since.IsZero() {
+			all = append(all, s.ServerState)
+		}
+	})
 	return all
 }
 
@@ -155,12 +160,14 @@ func (r *Resolver) Watch(ctx context.Context, log *slog.Logger) {
 		case <-tick.C:
 		}
 		var probing sync.WaitGroup
-		for _, s := range r.Servers() {
+		for _, server := range slices.Compact(slices.Sorted(slices.Values(r.servers()))) {
 			probing.Go(func() {
-				r.probe(ctx, s.Address)
-				r.logHealth(log, s.Address)
+				r.probe(ctx, server)
+				r.logHealth(log, server)
 			})
 		}
+		r.probeBehindStub(ctx)
+		r.logHealth(log, behindStub)
 		probing.Wait()
 		pace.Sleep(ctx, probePause)
 	}

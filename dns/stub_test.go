@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"os"
@@ -104,4 +105,18 @@ func TestFailureBehindTheStubIsTemporary(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.want("without the list", h.findAsked("mx.y.test"), "!failed")
+}
+
+func TestFailureBehindTheStubIsReported(t *testing.T) {
+	h := newStubbedHost(t)
+	for _, step := range []struct{ list, want string }{
+		{"nameserver 192.0.2.66\n", "connection refused"}, {"", "its list of servers is empty"}, {"nameserver 192.0.2.66\nnameserver 192.0.2.53\n", "127.0.0.53:53"},
+	} {
+		h.write(h.system.behindStub, step.list)
+		h.findAsked("y.test")
+		h.probeBehindStub(t.Context())
+		all := h.Servers()
+		last := all[len(all)-1]
+		h.want(step.list, cmp.Or(last.Reason, last.Address), step.want)
+	}
 }
