@@ -41,8 +41,9 @@ func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*ses
 		u, fault := p.dialAddress(limited, pl, r, addr, dane)
 		if fault == nil {
 			p.dialled(ctx, pl.route.Name, dialOK)
-			pl.good.Store(&addr)
-			u.spent = addr.Is6() && p.prefersIPv4(pl) // so that the next message tries IPv4 again
+			before := pl.good.Swap(&addr)
+			isOutgoingFallback := p.relay != nil && pl.route.MX && addrs[0].Is4() && !hangsAgain(why, before)
+			u.spent = addr.Is6() && (isOutgoingFallback || pl.prefersIPv4()) // so that the next message tries IPv4 again
 			u.bind(ctx)
 			return u, nil
 		}
@@ -126,18 +127,23 @@ func (p *Servers) addresses(ctx context.Context, pl *pool) ([]netip.Addr, error)
 			all[0], all[i] = all[i], all[0]
 		}
 	}
-	if p.prefersIPv4(pl) {
+	if pl.prefersIPv4() {
 		sortIPv4First(all)
 	}
 	return all, nil
 }
 
-// prefersIPv4 reports whether IPv6 is only a last resort for the pool's host, as it is for the MX hosts of outgoing mail.
+// prefersIPv4 reports whether IPv6 is only a last resort for the pool's host.
 //
 // QUIRK: Microsoft 365 has AAAA records, but its connectors know a gateway only by IPv4 addresses.
-func (p *Servers) prefersIPv4(pl *pool) bool {
-	isOutgoingMX := p.relay != nil && pl.route.MX
-	return !pl.route.SourceAddress.IsValid() && (isOutgoingMX || hosted.Find(pl.name, pl.route.TLSName) == hosted.Microsoft)
+func (pl *pool) prefersIPv4() bool {
+	return !pl.route.SourceAddress.IsValid() && hosted.Find(pl.name, pl.route.TLSName) == hosted.Microsoft
+}
+
+// hangsAgain reports whether IPv4 has not answered in time, after it had failed for the session before too. That is no passing
+// fault, and each further message would wait as long. fault and before, the address of that session, may be nil.
+func hangsAgain(fault *dialError, before *netip.Addr) bool {
+	return fault != nil && before != nil && before.Is6() && (fault.result == dialTimeout || errors.Is(fault, errLate))
 }
 
 func sortIPv4First(all []netip.Addr) {

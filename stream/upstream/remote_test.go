@@ -1,12 +1,15 @@
 package upstream
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
+	"net"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -51,6 +54,28 @@ func TestRemoteIPv4First(t *testing.T) {
 	}
 	if got := strings.Join(o.dialled, " "); got != "127.0.1.200 ::1 127.0.1.200 ::1" {
 		t.Errorf("dialled %s", got)
+	}
+}
+
+func TestRemoteIPv6SessionIsKeptIfIPv4IsNoChoice(t *testing.T) {
+	o := newOutside(t)
+	o.listens["::1"] = answeringAt(o, "other.test")
+	o.publish("six.test. 60 IN AAAA ::1", "hung.test. 60 IN MX 10 mx.hung.test.", "mx.hung.test. 60 IN AAAA ::1", "mx.hung.test. 60 IN A 127.0.1.200")
+	o.relay.servers.dialer = func(_ *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
+		c, err := o.dial(ctx, network, address)
+		if err != nil {
+			err = os.ErrDeadlineExceeded
+		}
+		return c, err
+	}
+	for domain, want := range map[string]string{"six.test": "::1", "hung.test": "127.0.1.200 ::1 127.0.1.200 ::1"} {
+		o.dialled = nil
+		for range 4 {
+			wantReplies(t, o.send("pat@"+domain), "250")
+		}
+		if got := strings.Join(o.dialled, " "); got != want {
+			t.Errorf("%s: dialled %s", domain, got)
+		}
 	}
 }
 
