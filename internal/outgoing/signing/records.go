@@ -147,14 +147,16 @@ func (c *recordCheck) checkSource(ctx context.Context, s Source) (all []Report) 
 	} else if bound.IsValid() {
 		addresses = slices.DeleteFunc(addresses, func(a netip.Addr) bool { return a.Is4() != bound.Is4() })
 	}
-	hasAny := len(addresses) > 0
-	addresses = slices.DeleteFunc(addresses, func(a netip.Addr) bool { return !isPublishable(a) })
+	isInner := len(addresses) > 0 && !slices.ContainsFunc(addresses, isPublishable) // as with split DNS
+	if !isInner {
+		addresses = slices.DeleteFunc(addresses, func(a netip.Addr) bool { return !isPublishable(a) })
+	}
 	c.addresses[s] = addresses
 	switch {
+	case isInner:
+		return []Report{{Record: "PTR", Name: s.Name, Works: true, Problem: "not checked, as this name has no public address here"}}
 	case isUnanswered(err):
 		all = append(all, Report{Record: "PTR", Name: s.Name, Problem: unanswered})
-	case len(addresses) == 0 && hasAny: // as with split DNS
-		all = append(all, Report{Record: "PTR", Name: s.Name, Works: true, Problem: "this name has no public address here, so neither PTR nor SPF records are checked"})
 	case len(addresses) == 0:
 		all = append(all, Report{Record: "PTR", Name: s.Name, Problem: "this name has no address, so neither PTR nor SPF records are checked; give it the address from which mail leaves"})
 	}
@@ -164,8 +166,24 @@ func (c *recordCheck) checkSource(ctx context.Context, s Source) (all []Report) 
 	return all
 }
 
+// carrierNAT has the inner addresses of providers, and of some VPNs (RFC 6598).
+var carrierNAT = netip.MustParsePrefix("100.64.0.0/10")
+
 // isPublishable reports whether receivers can see an address: it is not loopback, link-local, private or unspecified.
-func isPublishable(a netip.Addr) bool { return a.IsGlobalUnicast() && !a.IsPrivate() }
+func isPublishable(a netip.Addr) bool {
+	return a.IsGlobalUnicast() && !a.IsPrivate() && !carrierNAT.Contains(a)
+}
+
+// formatTerm returns the SPF term for an address of a source. The source's name stands for one that cannot be published.
+func formatTerm(s Source, a netip.Addr) string {
+	switch {
+	case !isPublishable(a):
+		return "a:" + strings.ToLower(s.Name)
+	case a.Is4():
+		return "ip4:" + a.String()
+	}
+	return "ip6:" + a.String()
+}
 
 func (c *recordCheck) findAddresses(ctx context.Context, host string) (all []netip.Addr, err error) {
 	found, err := c.resolver.LookupIPAddr(ctx, host)
@@ -214,12 +232,12 @@ func (c *recordCheck) checkSPF(ctx context.Context, s Sender) []Report {
 	}
 	var missing, unplaced []string // terms
 	for _, source := range s.Sources {
-		if term := "a:" + strings.ToLower(source.Name); len(c.addresses[source]) == 0 && !slices.Contains(unplaced, term) {
+		if term := formatTerm(source, netip.Addr{}); len(c.addresses[source]) == 0 && !slices.Contains(unplaced, term) {
 			unplaced = append(unplaced, term)
 		}
 		for _, a := range c.addresses[source] {
 			result, err := spf.CheckHostWithSender(a.AsSlice(), source.Name, "postmaster@"+s.Domain, spf.WithContext(ctx), spf.WithResolver(c.resolver))
-			term := map[bool]string{true: "ip4:", false: "ip6:"}[a.Is4()] + a.String()
+			term := formatTerm(source, a)
 			switch {
 			case result == spf.TempError:
 				return report(unanswered, "")
@@ -242,7 +260,11 @@ func (c *recordCheck) checkSPF(ctx context.Context, s Sender) []Report {
 	case isUnanswered(err):
 		return report(unanswered, "")
 	case i >= 0:
-		return report("the record lacks "+terms, formatTXT(s.Domain, "v=spf1 "+terms+texts[i][len("v=spf1"):]))
+		lacks := report("the record lacks "+terms, formatTXT(s.Domain, "v=spf1 "+terms+texts[i][len("v=spf1"):]))
+		if isSure := slices.ContainsFunc(missing, func(term string) bool { return strings.HasPrefix(term, "ip") }); !isSure {
+			lacks[0].Works, lacks[0].Problem = true, "this host's public address is not known here; unless the record has it, it lacks "+terms
+		}
+		return lacks
 	}
 	terms = strings.Join(slices.Concat(missing, unplaced), " ")
 	none := report("no record (add all others who send for the domain)", formatTXT(s.Domain, "v=spf1 "+terms+" ~all"))

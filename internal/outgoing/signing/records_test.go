@@ -78,7 +78,9 @@ func TestOnlyPublicAddressesAreAdvised(t *testing.T) {
 		{"", inner, "v=spf1 a:mx.test ~all"},
 		{"0.0.0.0", "", "v=spf1 a:mx.test ~all"},
 		{"10.0.0.5", "", "v=spf1 a:mx.test ~all"},
-		{"", inner + `x.test. IN TXT "v=spf1 ip4:192.0.2.1 -all"`, ""}, // split DNS
+		{"", "mx.test. IN A 100.64.1.5", "v=spf1 a:mx.test ~all"},
+		{"", inner + `x.test. IN TXT "v=spf1 -all"`, "v=spf1 a:mx.test -all"},
+		{"", inner + `x.test. IN TXT "v=spf1 a:mx.test -all"`, ""},
 		{"", inner + "mx.test. IN A 192.0.2.1", "1.2.0.192.in-addr.arpa. IN PTR mx.test. v=spf1 ip4:192.0.2.1 ~all"},
 		{"0.0.0.0", "mx.test. IN A 192.0.2.1\nmx.test. IN AAAA 2001:db8::1", "1.2.0.192.in-addr.arpa. IN PTR mx.test. v=spf1 ip4:192.0.2.1 ~all"},
 	} {
