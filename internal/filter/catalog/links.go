@@ -23,7 +23,7 @@ var Links = Table{
 		Text: "A page that is attached as a file asks for a password, and hides that in escapes, base64 or numbers."},
 	{Name: "svg.active", Score: 3, Reason: activePicture, Gravity: Fraud, Text: "An SVG picture contains a script, a form or a frame, or it or an attached page redirects the reader.",
 		Note: "The detail says which."},
-	{Name: "svg.redirect", Score: 4, Reason: activePicture, Gravity: Fraud, Text: "An SVG picture opens another page by itself or runs hidden code, or an attached picture or page does little else than that.",
+	{Name: "svg.redirect", Score: 4, Reason: activePicture, Gravity: Fraud, Text: "An SVG picture opens another page by itself, or runs hidden code. Or an attached picture or page has little text, and a script that does so.",
 		Note: "Counts in addition to svg.active."},
 	{Name: "limit.links", Score: 0.5, Reason: tooMuchContent, Text: "The message has too many links or embedded files to check them all."},
 	{Name: "links.hosting", Score: 2, Cap: tally.Signs, Cause: tally.LinkHost, Unless: tally.Form, Reason: spamLinks,

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,9 +39,9 @@ func (w untrustedWatch) note(r *stream.Record) {
 	}
 	for _, to := range r.Recipients {
 		switch {
-		case strings.HasSuffix(to.Reply, roots.Untrusted):
+		case strings.HasPrefix(to.Reply, "451 4.7.5 ") && strings.HasSuffix(to.Reply, roots.Untrusted):
 			w.tried.Add(strings.ToLower(to.To.Domain()), r.Time)
-		case to.Verdict == stream.Delivered && !to.Earlier:
+		case cmp.Or(to.Verdict, r.Verdict) == stream.Delivered && !to.Earlier:
 			w.tried.Remove(strings.ToLower(to.To.Domain()))
 		}
 	}
@@ -61,8 +62,8 @@ func (w untrustedWatch) listProblems(now time.Time) []problem.Problem {
 	}
 	return []problem.Problem{{
 		Code: problem.ServerUntrusted,
-		What: "Outgoing mail waits, as the certificate of the recipients' server is not trusted: " + named,
-		Remedy: "Your mail server tries again, until it bounces the mail. Often only the recipients' postmaster can correct the certificate. " +
-			"But if it is from a public CA whose root is missing here, " + roots.AddRoot + ".",
+		What: "Outgoing mail for these domains waits, as a server's certificate is not trusted: " + named,
+		Remedy: "Your mail server tries again, until it bounces the mail. Often only the owner of the recipients' server, or of your smart host, " +
+			"can correct the certificate. But if it is from a public CA whose root is missing here, " + roots.AddRoot + ".",
 	}}
 }

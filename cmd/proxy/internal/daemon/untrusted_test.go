@@ -16,8 +16,8 @@ import (
 func TestUntrustedWatch(t *testing.T) {
 	w, now := newUntrustedWatch(), time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC)
 	send := func(domain string, verdict stream.Verdict, reply string) {
-		to := stream.RecordRecipient{To: wire.PathOf("kim", domain), Verdict: verdict, Reply: reply}
-		w.note(&stream.Record{Time: now, Direction: policy.Outgoing, Recipients: []stream.RecordRecipient{to}})
+		to := stream.RecordRecipient{To: wire.PathOf("kim", domain), Reply: reply}
+		w.note(&stream.Record{Time: now, Direction: policy.Outgoing, Verdict: verdict, Recipients: []stream.RecordRecipient{to}})
 	}
 	want := func(after time.Duration, named string) {
 		t.Helper()
@@ -30,6 +30,7 @@ func TestUntrustedWatch(t *testing.T) {
 		}
 	}
 	send("slow.test", stream.DeferredByServer, "451 4.4.1 Recipient's server is slow to answer")
+	send("picky.test", stream.RefusedByServer, "550 5.7.1 Your "+roots.Untrusted)
 	want(0, "")
 	for n := range 7 {
 		send(fmt.Sprintf("D%d.test", n), stream.DeferredByServer, "451 4.7.5 MTA-STS demands TLS, but "+roots.Untrusted)
