@@ -205,3 +205,22 @@ func TestChartRunsClamdAsTheUserOfItsImage(t *testing.T) {
 		checkPrinted(t, want, *rendered[*appsv1.Deployment](t, "mail-clamd", values).Spec.Template.Spec.SecurityContext.RunAsUser)
 	}
 }
+
+// The folder in which clamd keeps each message is in memory, in the chart and by the guide. AppArmor allows only /tmp.
+func TestClamdsFolderIsInMemory(t *testing.T) {
+	for file, want := range map[string]string{"clamd/clamd.conf": "\nTemporaryDirectory /tmp\n", "../docs/scanners.md": " TemporaryFileSystem=/tmp:"} {
+		if !strings.Contains(string(must(os.ReadFile(file))), want) {
+			t.Errorf("%s lacks %q", file, want)
+		}
+	}
+	pod := rendered[*appsv1.Deployment](t, "mail-clamd", platform).Spec.Template.Spec
+	var folders []string
+	for _, v := range pod.Volumes {
+		for _, m := range pod.Containers[0].VolumeMounts {
+			if m.Name == v.Name && v.EmptyDir != nil && v.EmptyDir.Medium == "Memory" {
+				folders = append(folders, m.MountPath)
+			}
+		}
+	}
+	checkPrinted(t, "[/tmp /run/clamav-scan]", folders)
+}

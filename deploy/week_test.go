@@ -143,10 +143,12 @@ func liveWithRecommendations(t *testing.T) {
 // addScanners adds clamd by setup's commands, and a DNS list by the manual's, to a file that takeOver has edited.
 func (w *week) addScanners(commands string) {
 	w.t.Helper()
+	start, _, _ := strings.Cut(commands, "\n")
+	w.run(start)
 	w.wantRefusal(commands, "clamd does not answer") // it has no signatures yet
 	// clamd's unit wants these two names, and would take minutes to load the real ones.
 	w.run(fmt.Sprintf(`cp /etc/sluice/sluice.yaml edited; umask 022; cd /var/lib/clamav; mkdir main.inc daily.inc
-		echo 'Sluice.Test.Mark:0:*:%x' > test.ndb; systemctl start clamav-daemon`, virusMark))
+		echo 'Sluice.Test.Mark:0:*:%x' > test.ndb; %s`, virusMark, start))
 	await(w.t, "clamd", func() bool { return strings.Contains(w.run("cat /var/log/clamav/clamav.log || :"), "Self checking") })
 	out, _ := w.try("chgrp clamav /run/clamav/clamd.ctl; chmod 660 /run/clamav/clamd.ctl\n"+commands, "") // as on Fedora
 	w.run(findCommands(w.t, out, "not in the group"))

@@ -58,7 +58,8 @@ spec:
             - {name: config, mountPath: /etc/clamav/clamd.conf, subPath: clamd.conf}
             - {name: signatures, mountPath: /var/lib/clamav}
             - {name: log, mountPath: /var/log/clamav}
-            - {name: messages, mountPath: /run/clamav-scan}
+            - {name: messages, mountPath: /tmp}
+            - {name: messages, mountPath: /run/clamav-scan}   # for a clamd.conf of earlier charts
       volumes:
         - {name: config, configMap: {name: {{ .Release.Name }}-clamd}}
         - {name: signatures, emptyDir: {}}

@@ -341,7 +341,7 @@ func (p *Plan) findEngine(ctx context.Context, kind, answer string, addresses []
 	}
 	if answer == "" && kind == "clamd" && p.host.has(clamdProgram) {
 		p.notef("clamd starts only once freshclam has fetched its signatures, and takes a minute to load them. To add it then:\n" +
-			"    systemctl start clamav-daemon\n    " + addClamd)
+			"    systemctl enable --now clamav-daemon\n    " + addClamd) // Debian 13 does not enable it
 	}
 	if answer != "" {
 		p.failf("%s does not answer (%s). Start it and wait until it has loaded, name its address with --%[1]s, or do without: --%[1]s=no.", kind, strings.Join(faults, "; "))
