@@ -26,10 +26,13 @@ const hostRoot = "/run/host"
 // isIsolated reports whether runIsolated has started this process.
 func isIsolated() bool { return os.Getpid() == 1 && os.Getenv(packageVariable) != "" }
 
-// findDebian returns the files of Debian that .ci/peers has made, unless the environment names others.
+// findDebian returns the files of Debian 13 that .ci/peers has made, unless the environment names others.
 func findDebian() string {
-	return cmp.Or(os.Getenv("SLUICE_DEBIAN"), must(os.UserCacheDir())+"/sluice-peers/debian-12.1")
+	return cmp.Or(os.Getenv("SLUICE_DEBIAN"), must(os.UserCacheDir())+"/sluice-peers/debian-13.1")
 }
+
+// findOlderDebian returns those of Debian 12, which has Dovecot 2.3, and neither clamd nor Exim.
+func findOlderDebian() string { return must(os.UserCacheDir()) + "/sluice-peers/debian-12.2" }
 
 func needPeer(t *testing.T, err error) {
 	t.Helper()
@@ -120,7 +123,8 @@ func await(t *testing.T, what string, isMet func() bool) {
 	}
 }
 
-// A debian is a host with real systemd, Postfix and Dovecot: mx.example.test at 192.0.2.1. Only an isolated test can have one.
+// A debian is a host with real systemd, systemd-resolved, Postfix and Dovecot: mx.example.test at 192.0.2.1.
+// Only an isolated test can have one.
 type debian struct {
 	t       *testing.T
 	environ []string // of its commands and services
@@ -131,7 +135,12 @@ type debian struct {
 // newDebian makes a host that is still turned off, with the package in /root/dist.
 func newDebian(t *testing.T, environ ...string) *debian {
 	t.Helper()
-	if out, err := exec.Command("sh", "testdata/network.sh", findDebian()).CombinedOutput(); err != nil {
+	return newDebianOf(t, findDebian(), environ...)
+}
+
+func newDebianOf(t *testing.T, files string, environ ...string) *debian {
+	t.Helper()
+	if out, err := exec.Command("sh", "testdata/network.sh", files).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	d := &debian{t: t, environ: environ}
@@ -172,7 +181,7 @@ func (d *debian) boot() {
 		state, _ := d.try("systemctl is-system-running", "")
 		return state == "running\n" || state == "degraded\n"
 	})
-	d.run("postfix status; systemctl is-active dovecot")
+	d.run("postfix status; systemctl is-active dovecot; systemctl is-active systemd-resolved; grep -x 'nameserver 127.0.0.53' /etc/resolv.conf")
 }
 
 func (d *debian) reboot() {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/textproto"
+	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -16,14 +17,21 @@ import (
 // "sluice dovecot add" works with the settings that sites have, and no trouble of Sluice stops a move.
 func TestDovecot(t *testing.T) {
 	t.Parallel()
-	t.Run("system_users", func(t *testing.T) { runIsolated(t, moveAsSystemUser) })
-	t.Run("own_settings", func(t *testing.T) { runIsolated(t, moveAsVirtualUser) })
+	for version, files := range map[string]string{"2.4": findDebian(), "2.3": findOlderDebian()} {
+		for name, test := range map[string]func(*testing.T, string){"system_users": moveAsSystemUser, "own_settings": moveAsVirtualUser} {
+			t.Run(name+"_"+version, func(t *testing.T) {
+				_, err := os.Stat(files)
+				needPeer(t, err)
+				runIsolated(t, func(t *testing.T) { test(t, files) })
+			})
+		}
+	}
 }
 
 const showDovecot = "doveconf -n; postconf -n; find /etc/*dovecot /var/cache -iname '*sluice*'"
 
-func moveAsSystemUser(t *testing.T) {
-	d, admin := bootForMoves(t)
+func moveAsSystemUser(t *testing.T, files string) {
+	d, admin := bootForMoves(t, files)
 	before := d.run(showDovecot)
 	d.want(d.run("sluice dovecot add --dry-run"), "fileinto :create \"Junk\"", "postconf -e mailbox_command_maps")
 	checkClosedFiles(d)
@@ -154,8 +162,8 @@ mailbox "Spam Mail" {
   }
 }`}
 
-func moveAsVirtualUser(t *testing.T) {
-	d, admin := bootForMoves(t)
+func moveAsVirtualUser(t *testing.T, files string) {
+	d, admin := bootForMoves(t, files)
 	d.write("/etc/dovecot/local.conf", ownSettings[d.run("dovecot --version")[:3]]+`
 namespace inbox {
   prefix = INBOX.
@@ -211,8 +219,8 @@ type fakeAdmin struct {
 	reports string
 }
 
-func bootForMoves(t *testing.T) (*debian, *fakeAdmin) {
-	d, a := newDebian(t), &fakeAdmin{t: t}
+func bootForMoves(t *testing.T, files string) (*debian, *fakeAdmin) {
+	d, a := newDebianOf(t, files), &fakeAdmin{t: t}
 	a.server.Handler = a
 	go a.server.Serve(must(net.Listen("tcp", "192.0.2.2:8025")))
 	d.boot()

@@ -19,8 +19,8 @@ const (
 	ownEximFile = "/etc/exim4/exim4.conf"
 )
 
-// installExim replaces Postfix with the light build, as a site on the Internet has it.
-const installExim = `umask 022; systemctl stop postfix@- dovecot; dpkg --purge postfix
+// installExim replaces Postfix with the light build, as a site on the Internet has it. .ci/peers has left the packages.
+const installExim = `umask 022; systemctl stop postfix dovecot; dpkg --purge postfix
 	mv exim/exim4-daemon-heavy* heavy.deb; dpkg -i exim/*.deb
 	sed -i "/sleep 2/d" /etc/init.d/exim4 # it would take half of the test
 	sed -i "s/configtype=.*/configtype='internet'/; s/hostnames=.*/hostnames='example.test'/; s/interfaces=.*/interfaces='0.0.0.0'/" ` + eximAnswers + `
@@ -116,19 +116,8 @@ var eximHosts = []hostKind{
 	},
 }
 
-func testEximHosts(t *testing.T) {
-	if _, err := os.Stat(findDebian()); err == nil { // else runIsolated says what is missing
-		_, err = os.Stat(findEximPackages())
-		needPeer(t, err)
-	}
-	runIsolated(t, moveEximHosts)
-}
-
 func moveEximHosts(t *testing.T) {
 	d := newDebian(t, reachFar)
-	if err := os.CopyFS(hostRoot+"/root/exim", os.DirFS(findEximPackages())); err != nil {
-		t.Fatal(err)
-	}
 	d.write("/root/panel.conf", panelExim)
 	startInternet(t)
 	d.boot()
@@ -145,9 +134,6 @@ func moveEximHosts(t *testing.T) {
 		},
 	}, eximHosts)
 }
-
-// findEximPackages returns the folder into which .ci/peers has downloaded them.
-func findEximPackages() string { return findDebian() + "-exim" }
 
 func followEximGuide(d *debian, _ hostKind) (string, error) {
 	port := readBlocks(d.t, eximGuide, "## 1. Give Exim a port for Sluice")

@@ -22,8 +22,7 @@ var postfixHosts = []hostKind{
 	{
 		name: "programs relay and log in at localhost, or relay at the host's name",
 		prepare: `echo -e 'service auth {\n unix_listener /var/spool/postfix/private/auth {\n mode = 0666\n }\n}' > /etc/dovecot/local.conf; systemctl restart dovecot
-			postconf -e smtpd_sasl_auth_enable=yes smtpd_sasl_type=dovecot smtpd_sasl_path=private/auth
-			sed -i s/^192.0.2.1/127.0.1.1/ /etc/hosts`,
+			postconf -e smtpd_sasl_auth_enable=yes smtpd_sasl_type=dovecot smtpd_sasl_path=private/auth`,
 		probes: []probe{toAnn, localProgram, {client: "2001:db8::2", alone: inMailbox}, {to: "gone@example.test", alone: bounces},
 			{to: "kim@far.test", swaks: "--server mx", alone: atFar},
 			{to: "ann@localhost", swaks: "--server 127.0.0.1 --auth PLAIN --auth-user ann --auth-password secret", alone: inMailbox}},
@@ -78,7 +77,7 @@ var postfixHosts = []hostKind{
 		probes:  []probe{toAnn},
 		says:    []string{"https://mx.example.test:8444"},
 		then: func(d *debian) {
-			d.run(readManual(d.t).relay + "systemctl restart postfix@-")
+			d.run(readManual(d.t).relay + "systemctl restart postfix")
 			d.wantFate(localProgram, atFar)
 			awaitFile(d.t, farMail, "s=sluice")
 		},
@@ -121,10 +120,10 @@ func movePostfixHosts(t *testing.T) {
 	}
 	startInternet(t).publish("customer.test. MX 10 mx.example.test.")
 	d.boot()
-	d.run("cp /etc/postfix/ma*.cf /etc/hosts /srv")
+	d.run("cp /etc/postfix/ma*.cf /srv")
 	bySetup := mailServer{
-		reset:   "cp /srv/ma*.cf /etc/postfix; cp /srv/hosts /etc",
-		restart: "systemctl restart postfix@-; cp /etc/postfix/ma*.cf /root; (" + showPostfix + ") > before",
+		reset:   "cp /srv/ma*.cf /etc/postfix",
+		restart: "systemctl restart postfix; cp /etc/postfix/ma*.cf /root; (" + showPostfix + ") > before",
 		move: func(d *debian, kind hostKind) (string, error) {
 			plan, err := d.try("sluice setup example.test "+kind.flags, "")
 			if err != nil {
@@ -196,10 +195,10 @@ func checkSharedPort(d *debian) {
 		d.want(d.run("head -1 </dev/tcp/::1/25"), "Postfix")
 		d.run("! sluice status | grep port_shared")
 	}
-	const dropIn = "/etc/systemd/system/postfix@-.service.d/send.conf"
+	const dropIn = "/etc/systemd/system/postfix.service.d/send.conf"
 	d.write(dropIn, sendBeforeStart)
 	d.run("systemctl daemon-reload")
-	for _, unit := range []string{"postfix@-", "sluice", "sluice.socket sluice"} {
+	for _, unit := range []string{"postfix", "sluice", "sluice.socket sluice"} {
 		d.run("systemctl restart " + unit)
 		check()
 	}
@@ -211,7 +210,7 @@ func checkSharedPort(d *debian) {
 	d.wantFate(probe{to: "kim@far.test"}, bounces)
 	d.run("rm " + dropIn + "; systemctl daemon-reload")
 
-	d.run("cp ma*.cf /etc/postfix; systemctl restart postfix@-") // as the upgrade of a mail stack does
+	d.run("cp ma*.cf /etc/postfix; systemctl restart postfix") // as the upgrade of a mail stack does
 	d.wantFate(toAnn, inMailbox)
 	d.want(d.run("! sluice status"), "CRITICAL", "port_shared", "sluice setup --apply")
 	d.run(findCommands(d.t, d.run("! sluice setup --apply"), "Move it"))

@@ -20,7 +20,7 @@ import (
 func TestMove(t *testing.T) {
 	t.Parallel()
 	t.Run("postfix", func(t *testing.T) { runIsolated(t, movePostfixHosts) })
-	t.Run("exim", testEximHosts)
+	t.Run("exim", func(t *testing.T) { runIsolated(t, moveEximHosts) })
 }
 
 // A fate is what becomes of a probe.

@@ -176,7 +176,7 @@ func liveWithSmartHost(t *testing.T) {
 	w.awaitMail(l)
 
 	w.checkQueue()
-	w.want(w.run("journalctl -u postfix@- -o cat"), "relay=smtp.provider.test[192.0.2.2]:587")
+	w.want(w.run("journalctl -u postfix -o cat"), "relay=smtp.provider.test[192.0.2.2]:587")
 	w.run(w.manual.back)
 	w.checkPostfixIsBack()
 }
@@ -696,10 +696,10 @@ func (w *week) checkSigning() {
 	w.want(out, "DKIM of sluice._domainkey.example.test: fits")
 }
 
-func (w *week) checkNoBounce() {
-	w.t.Helper()
-	if lines := w.run("journalctl -u postfix@- -o cat | grep status=bounced || :"); lines != "" {
-		w.t.Fatal("mail has bounced:\n", lines)
+func (d *debian) checkNoBounce() {
+	d.t.Helper()
+	if lines := d.run("journalctl -u 'postfix*' -o cat | grep status=bounced || :"); lines != "" {
+		d.t.Fatal("mail has bounced:\n", lines)
 	}
 }
 
@@ -707,7 +707,7 @@ func (w *week) checkNoBounce() {
 func (w *week) checkQueue() {
 	w.t.Helper()
 	await(w.t, "an empty queue", func() bool { return w.run("postqueue -j") == "" })
-	w.want(w.run("journalctl --sync; journalctl -u postfix@- -o cat"), "status=sent")
+	w.want(w.run("journalctl --sync; journalctl -u postfix -o cat"), "status=sent")
 	w.checkNoBounce()
 }
 

@@ -23,9 +23,9 @@ mkdir /run/host /run/changes /run/work
 mount -t overlay -o "lowerdir=$1,upperdir=/run/changes,workdir=/run/work" none /run/host
 cd /run/host
 echo mx > etc/hostname
-printf '127.0.0.1 localhost\n192.0.2.1 mx.example.test mx\n' > etc/hosts
-rm etc/resolv.conf
-echo 'nameserver 192.0.2.2' > etc/resolv.conf
+printf '127.0.1.1 mx.example.test mx\n127.0.0.1 localhost\n' > etc/hosts # as cloud-init writes it
+ln -sf ../run/systemd/resolve/stub-resolv.conf etc/resolv.conf
+echo DNS=192.0.2.2 >> etc/systemd/resolved.conf
 echo 'APT::Get::Assume-Yes "true";' > etc/apt/apt.conf.d/yes
 rm -r etc/systemd/system/timers.target.wants # apt's would take its lock at any time
 ln -s /dev/null etc/systemd/system/console-getty.service

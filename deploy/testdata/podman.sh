@@ -7,7 +7,8 @@ for folder in /etc/containers /var/lib/containers /dev/shm; do
 	mkdir -p $folder
 	mount -t tmpfs none $folder
 done
-cp /run/host/etc/resolv.conf /run/resolv.conf
+echo 'nameserver 192.0.2.2' > /run/resolv.conf
+cp --remove-destination /run/resolv.conf /run/host/etc # this host is not booted, so it has no systemd-resolved
 if [ -e /etc/resolv.conf ]; then
 	mount --bind /run/resolv.conf /etc/resolv.conf
 else # a link into /run
