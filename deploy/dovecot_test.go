@@ -72,6 +72,7 @@ func moveAsSystemUser(t *testing.T, files string) {
 	d.imap("ann", thereAndBack...)
 	d.run("mv /root/sluice /usr/bin")
 	d.wantQuietDovecot()
+	checkFaultsMakeMailWait(d)
 
 	admin.hang.Lock()
 	d.want(d.imap("someone", "SELECT Junk", "MOVE 1:* INBOX", "SELECT INBOX"), fmt.Sprint(many, " EXISTS"))
@@ -85,6 +86,29 @@ func moveAsSystemUser(t *testing.T, files string) {
 	d.run("apt purge sluice")
 	d.wantDovecot(before)
 	d.imap("ann", thereAndBack...)
+}
+
+// checkFaultsMakeMailWait renews the file of 0.10.0 while doveconf fails, and then lets dovecot-lda fail in several ways.
+func checkFaultsMakeMailWait(d *debian) {
+	const lda = "/usr/lib/dovecot/dovecot-lda"
+	d.write("/etc/dovecot/sluice/postfix.regexp", "!/^root$/ "+lda+` -f "$$SENDER" -a "$$RECIPIENT"`+"\n")
+	d.want(d.run("systemctl reload postfix; umask 022; echo 'not a setting' > /etc/dovecot/local.conf; ! sluice dovecot add"), "is rewritten", "local.conf")
+	faults := []string{
+		"", "rm /etc/dovecot/local.conf; mv " + lda + " /root",
+		"echo 'exit 1' | install /dev/stdin " + lda, "echo 'exit 70' > " + lda, "echo 'kill -SEGV $$' > " + lda,
+	}
+	for i, fault := range faults {
+		d.answer(fault+"\nsendmail anna", "\npatient\n")
+		await(d.t, "deferred mail after "+fault, func() bool {
+			d.checkNoBounce()
+			return strings.Count(d.run("postqueue -j"), `"deferred"`) > i
+		})
+	}
+	d.run("mv /root/dovecot-lda " + lda + "; postqueue -f")
+	await(d.t, "an empty queue", func() bool { return d.run("postqueue -j") == "" })
+	if n := len(findFiles(hostRoot+"/home/anna", "patient")); n != len(faults) {
+		d.t.Errorf("%d of %d messages have arrived", n, len(faults))
+	}
 }
 
 // checkClosedFiles sees that Postfix keeps the delivery if dovecot-lda would need a file that system users cannot open.

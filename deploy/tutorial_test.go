@@ -36,10 +36,26 @@ func followTutorial(t *testing.T) {
 		}
 	}
 	w.checkQueue()
+	w.breakDovecot()
 	w.editConfiguration()
 	w.checkOtherAccounts()
 	w.run(findCommands(t, out, "The way back"))
 	w.checkPostfixIsBack()
+}
+
+// breakDovecot sees that mail waits while Dovecot has an unknown setting, and arrives once after the repair.
+func (w *week) breakDovecot() {
+	w.write("/etc/dovecot/conf.d/50-own.conf", "no_such_setting = yes\n")
+	l := w.address(letter{to: "ann"})
+	w.want(w.sendPatiently(l), "250 2.0.0 Ok: queued")
+	await(w.t, "a deferred message", func() bool {
+		w.checkNoBounce()
+		return strings.Contains(w.run("postqueue -j"), `"deferred"`)
+	})
+	w.want(w.run("postqueue -p"), "no_such_setting")
+	w.run("rm /etc/dovecot/conf.d/50-own.conf; postqueue -f")
+	w.checkQueue()
+	w.awaitMail(l)
 }
 
 // editConfiguration appends install.md's example to setup's file, as one should not, and then merges it.

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -32,7 +33,8 @@ const (
 	pastedReports = "/etc/dovecot/conf.d/95-sluice-reports.conf"
 
 	includeLine   = "!include_try " + dovecotFolder + "/dovecot.conf"
-	deliveryTable = "regexp:" + dovecotFolder + "/postfix.regexp"
+	deliveryFile  = dovecotFolder + "/postfix.regexp"
+	deliveryTable = "regexp:" + deliveryFile
 	removeDovecot = "sluice dovecot remove"
 )
 
@@ -200,7 +202,7 @@ func (d *dovecot) listFiles() (files []file) {
 	}
 	add(dovecotFolder + "/dovecot.conf")
 	if d.takesLocal {
-		add(dovecotFolder + "/postfix.regexp")
+		add(deliveryFile)
 	}
 	if text, _ := os.ReadFile(d.host.path(dovecotMain)); !bytes.Contains(text, []byte("\n"+includeLine)) { // doveconf could read it
 		add(dovecotInclude)
@@ -332,9 +334,42 @@ func checkAdded(ctx context.Context, h *Host, out io.Writer) error {
 	return nil
 }
 
+// bouncingCommand is the command in deliveryFile up to 0.10.0, with which a fault of Dovecot bounces mail.
+var bouncingCommand = regexp.MustCompile(`(?m)^([^#\s]\S*[ \t]+)(/\S+/dovecot-lda -f "\$\$SENDER" -a "\$\$RECIPIENT")$`)
+
+// renewDelivery returns deliveryFile with today's command in place of bouncingCommand, or nil if it has none.
+// It keeps the site's own lines, and does not ask doveconf, which may be what fails.
+func (h *Host) renewDelivery() []byte {
+	text, _ := os.ReadFile(h.path(deliveryFile)) // there is none if Postfix delivers by itself, or by LMTP
+	if !bouncingCommand.Match(text) {
+		return nil
+	}
+	return bouncingCommand.ReplaceAll(text, []byte("${1}timeout -s KILL 900 ${2} || exit 75"))
+}
+
+// addAgain is AddDovecot for a host that has the files of an earlier run.
+func addAgain(ctx context.Context, h *Host, out io.Writer) error {
+	if text := h.renewDelivery(); text != nil {
+		if !h.IsRoot {
+			return errDovecotNeedsRoot
+		}
+		if err := placeFile(h.path(deliveryFile), text, 0o644, -1, os.Rename); err != nil {
+			return fmt.Errorf("write %s: %w", deliveryFile, err)
+		}
+		fmt.Fprintf(out, "%s is rewritten: a fault of Dovecot now makes mail wait.\n", deliveryFile)
+		if err := h.runAll(ctx, reloadPostfix); err != nil {
+			return fmt.Errorf("%w\nFix that, and run %q", err, reloadPostfix)
+		}
+	}
+	return checkAdded(ctx, h, out)
+}
+
 // ShowDovecot prints what AddDovecot would write and run.
 func ShowDovecot(ctx context.Context, h *Host, out io.Writer) error {
 	if h.has(dovecotFolder) {
+		if text := h.renewDelivery(); text != nil {
+			fmt.Fprintf(out, "==> %s <==\n%s\nNothing was changed. After rewriting the file, it would run:\n%s", deliveryFile, text, formatCommands(reloadPostfix))
+		}
 		return checkAdded(ctx, h, out)
 	}
 	d, err := planDovecot(ctx, h)
@@ -357,7 +392,7 @@ func ShowDovecot(ctx context.Context, h *Host, out io.Writer) error {
 func AddDovecot(ctx context.Context, h *Host, out io.Writer) error {
 	switch {
 	case h.has(dovecotFolder):
-		return checkAdded(ctx, h, out)
+		return addAgain(ctx, h, out)
 	case !h.IsRoot:
 		return errDovecotNeedsRoot
 	}

@@ -108,3 +108,41 @@ func TestDovecotDeliversOnlyToTheSameMaildirs(t *testing.T) {
 		})
 	}
 }
+
+func TestAddingAgainRenewsOnlyTheDeliveryCommand(t *testing.T) {
+	const released = `# Postfix's mailbox_command_maps. Sieve runs only if Dovecot delivers, which it cannot do for root.
+!/^root$/ /usr/libexec/dovecot/dovecot-lda -f "$$SENDER" -a "$$RECIPIENT"
+`
+	const own = "/^robot$/ /usr/bin/procmail\n"
+	h := newHost(t)
+	fresh, err := (&dovecot{host: &h.Host, master: doveconf{"libexec_dir": "/usr/libexec/dovecot"}}).format("postfix.regexp")
+	if err != nil {
+		t.Fatal(err)
+	}
+	comment, _, _ := strings.Cut(released, "!")
+	_, command, _ := strings.Cut(string(fresh), "\n!")
+
+	h.installDovecot("")
+	h.outputs["doveconf"] = "!Unknown setting"
+	h.write(dovecotFolder+"/junk.sieve", "edited")
+	h.write(deliveryFile, own+comment+"!"+command)
+	renewed := h.snapshot()
+	h.write(deliveryFile, own+released)
+	before := h.snapshot()
+	run := func(do func(context.Context, *Host, io.Writer) error) string {
+		var out strings.Builder
+		err := do(t.Context(), &h.Host, &out)
+		return fmt.Sprint(&out, err)
+	}
+
+	wantWords(t, run(ShowDovecot), command, reloadPostfix)
+	h.IsRoot = false
+	wantWords(t, run(AddDovecot), "only root")
+	h.wantUnchanged(before)
+	h.IsRoot = true
+	wantWords(t, run(AddDovecot), "is rewritten", "Unknown setting")
+	if out := run(AddDovecot); strings.Contains(out, "is rewritten") {
+		t.Error(out)
+	}
+	h.wantUnchanged(renewed)
+}
