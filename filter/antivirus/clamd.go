@@ -40,6 +40,7 @@ func newClamd(s *EngineSettings) *clamd {
 			}
 			return version, err
 		}
+		e.talk = instream
 		e.due = func() bool { return true } // its signatures age
 		c.endpoints = append(c.endpoints, e)
 	}

@@ -280,6 +280,10 @@ func TestClamdWithoutVersion(t *testing.T) {
 	} {
 		addr := serve(t, func(conn net.Conn) {
 			in := bufio.NewReader(conn)
+			if first, _ := in.Peek(len("zIDSESSION\x00zI")); bytes.HasSuffix(first, []byte("zI")) { // INSTREAM
+				_, _ = io.WriteString(conn, "1: stream: OK\x00")
+				_, _ = io.Copy(io.Discard, in)
+			}
 			for _, answer := range []string{"", c.ping, c.version} {
 				if _, err := in.ReadString(0); err == nil {
 					_, _ = io.WriteString(conn, answer)

@@ -36,6 +36,8 @@ type endpoint struct {
 	// probe asks whether the engine works, without content, and returns what it says
 	// about itself.
 	probe func(*connection) (string, error)
+	// talk is the dialogue of a virus scanner, which needs no envelope; nil for other engines.
+	talk dialogue
 	// due reports whether to probe an engine that works; nil: never.
 	due     func() bool
 	breaker conn.Breaker

@@ -47,7 +47,7 @@ func newICAP(s *EngineSettings) *icap {
 	}
 	e.service = "icap://" + u.Host + path
 	at := newEndpoint(net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), icapPort)))
-	at.probe = e.ask
+	at.probe, at.talk = e.ask, e.respmod
 	at.due = func() bool { return time.Until(e.known().until) < 2*checkEvery }
 	e.endpoints = endpoints{at}
 	return e

@@ -334,8 +334,15 @@ func (p *Plan) findEngine(ctx context.Context, kind, answer string, addresses []
 	var faults []string
 	for _, address := range addresses {
 		err := probeEngine(ctx, kind, address)
-		if err == nil {
+		switch {
+		case err == nil:
 			return address
+		case errors.Is(err, errCannotScan) && answer == "":
+			p.notef("%v. To add it once that is mended:\n    %s", err, addClamd)
+			return ""
+		case errors.Is(err, errCannotScan):
+			p.failf("%v. Mend that, or do without: --clamd=no.", err)
+			return ""
 		}
 		faults = append(faults, err.Error())
 	}
@@ -349,6 +356,8 @@ func (p *Plan) findEngine(ctx context.Context, kind, answer string, addresses []
 	return ""
 }
 
+var errCannotScan = errors.New("clamd answers")
+
 func probeEngine(ctx context.Context, kind, address string) error {
 	l, err := loadDraft(fmt.Sprintf("antivirus: {engines: [{name: %s, type: %[1]s, address: %q}]}\n", kind, address))
 	if err != nil {
@@ -360,7 +369,11 @@ func probeEngine(ctx context.Context, kind, address string) error {
 	}
 	defer engines.Retire()
 	for _, r := range engines.Check(ctx) {
-		if !r.Works {
+		switch {
+		case r.Works:
+		case r.Found != "":
+			return fmt.Errorf("%w at %s, but %s", errCannotScan, address, r.Problem)
+		default:
 			return fmt.Errorf("%s: %s", address, r.Problem)
 		}
 	}
