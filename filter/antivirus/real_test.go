@@ -64,6 +64,9 @@ func TestRealCICAP(t *testing.T) {
 		{Name: "icap", Type: TypeICAP, URL: "icap://" + addr, Profile: "c-icap"},
 	}})
 	m.Succeed(nil)
+	if r := m.Check(t.Context())[0]; !r.Works {
+		t.Error(r)
+	}
 	const found = "antivirus.infected Sluice.Test.Mark.UNOFFICIAL (icap) at 1"
 	for _, c := range []realCase{
 		{"clean", "hello\r\n", ""},
