@@ -28,6 +28,7 @@ ln -sf ../run/systemd/resolve/stub-resolv.conf etc/resolv.conf
 echo DNS=192.0.2.2 >> etc/systemd/resolved.conf
 echo 'APT::Get::Assume-Yes "true";' > etc/apt/apt.conf.d/yes
 rm -r etc/systemd/system/timers.target.wants # apt's would take its lock at any time
+rm -f etc/systemd/system/*.wants/clamav-freshclam* # it would hold up the boot while it tries to download
 ln -s /dev/null etc/systemd/system/console-getty.service
 
 # Postfix and Dovecot are as Debian installs them, for system users with Maildirs. Bob has his mail forwarded.
