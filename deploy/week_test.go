@@ -24,10 +24,13 @@ func TestFirstWeek(t *testing.T) {
 // liveWithDefaults answers no question, and purges the package without reading the manual first.
 func liveWithDefaults(t *testing.T) {
 	w := beginWeek(t, newDebian(t, reachFar), startInternet(t), "")
+	w.publish(`example.test. TXT "v=spf1 mx -all"`, `mx.example.test. TXT "v=spf1 a -all"`, "1.2.0.192.in-addr.arpa. PTR mx.example.test.")
 	w.run(installEarlier)                                      // releaseFromDigest upgrades it
 	w.want(w.run(w.manual.plan), "installed, not running yet") // clamd has no signatures
 	w.run(w.manual.move)
-	w.takeOver(w.run(w.manual.apply), newBrowser(t, nil))
+	printed := w.run(w.manual.apply)
+	w.checkRecordsFit(printed)
+	w.takeOver(printed, newBrowser(t, nil))
 	w.learn()
 	w.run("test ! -e /etc/dovecot/sluice\n" + readBlocks(t, "mail-servers/dovecot.md", "## Junk filing and Junk learning")[0])
 
@@ -52,6 +55,24 @@ func liveWithDefaults(t *testing.T) {
 	w.run(findCommands(t, out, "The way back"))
 	w.checkPostfixIsBack()
 	w.deleteRest(out)
+}
+
+// checkRecordsFit sees that setup and check-config go by the public records, which are right. The stub of
+// systemd-resolved gives the host's name the address in /etc/hosts, and no other record.
+func (w *week) checkRecordsFit(ofSetup string) {
+	w.t.Helper()
+	ofCheck, _ := w.try("sluice check-config --connect", "") // the DKIM key is not published yet
+	advice := regexp.MustCompile(`.*(IN TXT "v=spf1|IN PTR|(ip4:|PTR of )127\.).*`)
+	for who, out := range map[string]string{"setup": ofSetup, "check-config": ofCheck} {
+		for _, line := range advice.FindAllString(out, -1) {
+			w.t.Errorf("%s says: %s", who, line)
+		}
+	}
+	for _, record := range []string{"PTR of 192.0.2.1", "SPF of example.test", "SPF of mx.example.test"} {
+		if !strings.Contains(ofCheck, record+": fits") {
+			w.t.Errorf("check-config does not say that the %s fits", record)
+		}
+	}
 }
 
 // liveWithRecommendations has a store, DNS lists, clamd, a certificate by ACME, and Junk filing and learning in Dovecot.
