@@ -56,10 +56,13 @@ func (w *scanWatch) reportEngines(ctx context.Context, r *report) {
 	for _, e := range results {
 		peer := console.Peer{Name: e.Engine, Detail: e.Address, State: cmp.Or(e.Found, "Answers"), OK: e.Works}
 		if !e.Works {
-			peer.State = "No answer"
+			remedy := " Start it again."
+			if peer.State = "No answer"; e.Found != "" {
+				peer.State, remedy = "Cannot scan", " Correct that: see docs/reference/scanners.md#clamds-temporary-folder."
+			}
 			severity, effect := judgeEngine(state.Config.Antivirus, top, e.Engine, works)
 			r.add(problem.Problem{Code: problem.EngineDown, Subject: e.Engine + " " + e.Address, Severity: severity},
-				effect+" Start it again.", "The antivirus engine %s does not work: %s", e.Engine, e.Problem)
+				effect+remedy, "The antivirus engine %s does not work: %s", e.Engine, e.Problem)
 		}
 		r.Engines = append(r.Engines, peer)
 	}
