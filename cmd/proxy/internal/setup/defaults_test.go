@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -212,18 +213,23 @@ func TestChooseTLS(t *testing.T) {
 }
 
 func TestPostfixWithoutIPv6SendsByIPv4(t *testing.T) {
-	for settings, want := range map[string]string{
-		"inet_protocols = all": "invalid IP", "inet_protocols = ipv4": "0.0.0.0", "inet_protocols = all\nsmtp/unix/inet_protocols = ipv4": "0.0.0.0",
+	const six, unbound = "2001:db8::25", "invalid IP"
+	for _, c := range []struct{ settings, address, want string }{
+		{"inet_protocols = all", six, unbound},
+		{"inet_protocols = ipv4", six, "0.0.0.0"},
+		{"inet_protocols = all\nsmtp/unix/inet_protocols = ipv4", six, "0.0.0.0"},
+		{"inet_protocols = ipv4", "192.0.2.25", unbound},
 	} {
-		t.Run(settings, func(t *testing.T) {
+		t.Run(c.settings+" at "+c.address, func(t *testing.T) {
 			h := newHost(t)
+			h.Addresses = append(h.Addresses, netip.MustParseAddr(c.address))
 			if _, err := fmt.Sscanf(h.server, "127.0.0.1:%d", &h.PostfixPort); err != nil {
 				t.Fatal(err)
 			}
 			h.installPostfix(h.server + " inet n - y - - smtpd -o " + trustSluice + "\n")
-			h.taken, h.outputs["postconf -Px"] = nil, settings
+			h.taken, h.outputs["postconf -Px"] = nil, c.settings
 			h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
-			if r := h.load().Policy.RelayRoutes(); len(r) != 1 || r[0].SourceAddress.String() != want || !r[0].MX {
+			if r := h.load().Policy.RelayRoutes(); len(r) != 1 || r[0].SourceAddress.String() != c.want || !r[0].MX {
 				t.Error(h.snapshot()[ConfigFile])
 			}
 		})

@@ -199,7 +199,7 @@ func (p *Plan) formatConfig() ([]byte, error) {
 		"IsMicrosoft": p.server.isMicrosoft(), "HasMilter": p.hasMilter(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
 		"Engines": p.formatEngines(), "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(), "Aliases": p.listAliases(),
 		"IsContainer": p.isContainer, "ContainerMark": containerMark, "Listen": p.chooseMailAddress(), "RequiresTLS": p.requiresTLS, "Sources": p.listSourceAddresses(),
-		"SendsOnlyByIPv4": p.sendsOnlyByIPv4(),
+		"AvoidsIPv6": p.avoidsIPv6(),
 		"State":           stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
 	})
 	return out.Bytes(), err

@@ -50,10 +50,13 @@ func (p *Plan) listSourceAddresses() (all []netip.Addr) {
 	return slices.DeleteFunc(all, func(a netip.Addr) bool { return !a.Is4() || !a.IsGlobalUnicast() })
 }
 
-// sendsOnlyByIPv4 reports whether the Postfix behind Sluice does without IPv6 when it sends. People choose that because
+// avoidsIPv6 reports whether this host has IPv6, but the Postfix behind Sluice sends without it. People choose that because
 // large providers reject mail from an IPv6 address without PTR and SPF records.
-func (p *Plan) sendsOnlyByIPv4() bool {
-	return p.isBehind && cmp.Or(p.postfix.settings["smtp/unix/inet_protocols"], p.postfix.settings["inet_protocols"]) == "ipv4"
+func (p *Plan) avoidsIPv6() bool {
+	if !p.isBehind || !slices.ContainsFunc(p.host.Addresses, netip.Addr.Is6) {
+		return false
+	}
+	return cmp.Or(p.postfix.settings["smtp/unix/inet_protocols"], p.postfix.settings["inet_protocols"]) == "ipv4"
 }
 
 // formatSending returns the step that has outgoing mail signed.
