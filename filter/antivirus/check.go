@@ -76,7 +76,7 @@ func (e *endpoint) describe(ctx context.Context, r *CheckResult) {
 const sample = "Sluice tests whether this engine can scan.\r\n"
 
 // scanSample notes in r if the engine at this address fails to scan within the time that it has for
-// mail. Like check, it uses a connection of its own, and leaves the breaker alone.
+// mail. It waits its turn within the engine's limit of connections, and leaves the breaker alone.
 func (e *endpoint) scanSample(ctx context.Context, deadline time.Duration, r *CheckResult) {
 	s := newSource(newLedger(&memory{limit: firstChunk}), nil, 0)
 	s.append([]byte(sample))
@@ -86,6 +86,10 @@ func (e *endpoint) scanSample(ctx context.Context, deadline time.Duration, r *Ch
 
 	limited, cancel := context.WithTimeout(ctx, deadline)
 	defer cancel()
+	if _, err := e.acquire(limited, false); err != nil {
+		return // it is busy with mail
+	}
+	defer e.release(nil, false)
 	c, err := e.open(limited)
 	if err == nil {
 		defer c.Close()

@@ -6,6 +6,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestCheckLetsVirusScannersScan(t *testing.T) {
@@ -55,5 +56,26 @@ func TestCheckInAHurryDoesNotBlameABusyScanner(t *testing.T) {
 	defer expire()
 	if r := patient(t, serve(t, neverScans(expire))).Check(expiring{ctx})[0]; !r.Works || ctx.Err() == nil {
 		t.Error(r, ctx.Err())
+	}
+}
+
+// A service may answer 503 to a connection beyond its limit.
+func TestCheckKeepsTheLimitOfConnections(t *testing.T) {
+	m := icapModule(t, serve(t, asICAP(goodOptions, func(s *icapSide) bool {
+		s.all()
+		s.say("ICAP/1.0 503 Service overloaded\r\nEncapsulated: null-body=0\r\n\r\n")
+		return true
+	})), false)
+	at := m.engines[0].Engine.(*icap).endpoints[0]
+	at.mu.Lock()
+	at.conns.SetLimit(1)
+	at.mu.Unlock()
+	if _, err := at.acquire(t.Context(), false); err != nil { // as for a message
+		t.Fatal(err)
+	}
+	defer at.release(nil, false)
+	r := CheckResult{Works: true}
+	if at.scanSample(t.Context(), 100*time.Millisecond, &r); !r.Works {
+		t.Error(r)
 	}
 }

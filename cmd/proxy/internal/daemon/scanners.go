@@ -58,7 +58,7 @@ func (w *scanWatch) reportEngines(ctx context.Context, r *report) {
 		if !e.Works {
 			remedy := " Start it again."
 			if peer.State = "No answer"; e.Found != "" {
-				peer.State, remedy = "Cannot scan", " Correct that: see docs/reference/scanners.md#clamds-temporary-folder."
+				peer.State, remedy = "Cannot scan", " Correct that. For clamd, see docs/reference/scanners.md#clamds-temporary-folder."
 			}
 			severity, effect := judgeEngine(state.Config.Antivirus, top, e.Engine, works)
 			r.add(problem.Problem{Code: problem.EngineDown, Subject: e.Engine + " " + e.Address, Severity: severity},
