@@ -335,7 +335,10 @@ func checkAdded(ctx context.Context, h *Host, out io.Writer) error {
 }
 
 // bouncingCommand is the command in deliveryFile up to 0.10.0, with which a fault of Dovecot bounces mail.
-var bouncingCommand = regexp.MustCompile(`(?m)^([^#\s]\S*[ \t]+)(/\S+/dovecot-lda -f "\$\$SENDER" -a "\$\$RECIPIENT")$`)
+var bouncingCommand = regexp.MustCompile(`(?m)^([^#\s]\S*[ \t]+)(/\S+/dovecot-lda -f "\$\$SENDER" -a "\$\$RECIPIENT")[ \t]*$`)
+
+// unguardedCommand matches any command of dovecot-lda there that passes its exit status on.
+var unguardedCommand = regexp.MustCompile(`(?m)^[^#\n]*/dovecot-lda[^|;\n]*$`)
 
 // renewDelivery returns deliveryFile with today's command in place of bouncingCommand, or nil if it has none.
 // It keeps the site's own lines, and does not ask doveconf, which may be what fails.
@@ -360,6 +363,9 @@ func addAgain(ctx context.Context, h *Host, out io.Writer) error {
 		if err := h.runAll(ctx, reloadPostfix); err != nil {
 			return fmt.Errorf("%w\nFix that, and run %q", err, reloadPostfix)
 		}
+	}
+	if text, _ := os.ReadFile(h.path(deliveryFile)); unguardedCommand.Match(text) {
+		fmt.Fprintf(out, "Your own command in %s stays, so a fault of Dovecot still bounces mail. Append \"|| exit 75\" to it, and run %q.\n", deliveryFile, reloadPostfix)
 	}
 	return checkAdded(ctx, h, out)
 }

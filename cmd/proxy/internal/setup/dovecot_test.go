@@ -141,8 +141,10 @@ func TestAddingAgainRenewsOnlyTheDeliveryCommand(t *testing.T) {
 	h.wantUnchanged(before)
 	h.IsRoot = true
 	wantWords(t, run(AddDovecot), "is rewritten", "Unknown setting")
-	if out := run(AddDovecot); strings.Contains(out, "is rewritten") {
+	if out := run(AddDovecot); strings.Contains(out, "is rewritten") || strings.Contains(out, "still bounces") {
 		t.Error(out)
 	}
 	h.wantUnchanged(renewed)
+	h.write(deliveryFile, strings.Replace(released, " -f", ` -m "$$EXTENSION" -f`, 1))
+	wantWords(t, run(AddDovecot), "still bounces mail")
 }
