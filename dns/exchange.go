@@ -49,10 +49,10 @@ func (r *Resolver) resolve(q question, p purpose) *answer {
 		if len(servers) > 0 {
 			m, err = r.exchange(servers, q, p, until)
 		}
+		if isBehindStub {
+			r.note(r.ctx, behindStub, p, err)
+		}
 		if err != nil {
-			if isBehindStub {
-				r.suspect(behindStub)
-			}
 			return failed(err, nil)
 		}
 		a.authentic = a.authentic && !isBehindStub // nobody has chosen to trust the way to those servers

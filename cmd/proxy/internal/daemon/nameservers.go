@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net/netip"
 	"slices"
 
 	"github.com/VictoriaMetrics/metrics"
@@ -40,6 +41,10 @@ func nameServerProblems(servers []dns.ServerState) (all []problem.Problem) {
 	for _, s := range servers {
 		if !s.Since.IsZero() {
 			what := fmt.Sprintf("The resolver %s has failed since %s: %s", s.Address, s.Since.UTC().Format("15:04 UTC"), s.Reason)
+			remedy := remedy
+			if _, err := netip.ParseAddrPort(s.Address); err != nil { // it stands for all behind systemd-resolved
+				remedy = "Name a resolver that this host can reach in dns.servers: see docs/install.md#dns-resolver. Until then, forged mail from these names can pass."
+			}
 			all = append(all, problem.Problem{
 				Code: problem.ResolverDown, Subject: fmt.Sprint(s.Address), Since: s.Since, Severity: problem.CriticalIf(!others),
 				What: what, Remedy: remedy,
