@@ -80,7 +80,7 @@ func (tx *transaction) restsOnUnread(c *policy.Case) bool {
 		best.Personal.Listing = policy.Allowed
 	}
 	// Reports are kept with the lists, and one may dispute a campaign. An unread standing may show that a copy is only to be tagged.
-	if _, isImposed := sender.Imposed.LastOfRun(tx.run); mayAllow || !isImposed {
+	if mayAllow || !sender.IsImposed(tx.run) {
 		best.Findings = slices.DeleteFunc(best.Findings, func(f policy.Finding) bool { return f.Module == "fuzzy" })
 	}
 	action := tx.setup.Policy.Decide(&best).Action

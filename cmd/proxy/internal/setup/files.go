@@ -197,10 +197,9 @@ func (p *Plan) formatConfig() ([]byte, error) {
 		"A": a, "Line": a.formatConfigLine(), "Manual": manual.Folder, "Hostname": p.hostname, "Domains": slices.Concat(p.domains, p.subdomains), "Server": p.server,
 		"Size": min(p.server.Size, largestMessage), "Certificate": certificate, "Relay": p.relay, "IsBehind": p.isBehind,
 		"IsMicrosoft": p.server.isMicrosoft(), "HasMilter": p.hasMilter(), "Resolver": p.ownResolver, "Admin": adminAddress, "Console": p.consoleAddress(), "URL": p.consoleURL(),
-		"Engines": p.formatEngines(), "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(), "Aliases": p.listAliases(),
+		"Engines": p.formatEngines(), "DNSLists": p.dnsLists, "Zone": h.findZone(), "Forwarders": p.listForwarders(), "Aliases": p.listAliases(), "AvoidsIPv6": p.avoidsIPv6(),
 		"IsContainer": p.isContainer, "ContainerMark": containerMark, "Listen": p.chooseMailAddress(), "RequiresTLS": p.requiresTLS, "Sources": p.listSourceAddresses(),
-		"AvoidsIPv6": p.avoidsIPv6(),
-		"State":           stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
+		"State": stateFolder, "ConsoleSecret": consoleSecret, "VaultKey": vaultKey, "DKIMKey": dkimKey, "TLSKey": tlsKey, "Password": relayPassword,
 	})
 	return out.Bytes(), err
 }

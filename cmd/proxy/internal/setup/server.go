@@ -19,8 +19,8 @@ import (
 
 	"sluice/dns"
 	"sluice/internal/mail/hosted"
-	"sluice/internal/mail/roots"
 	"sluice/internal/mail/proxyheader"
+	"sluice/internal/mail/roots"
 	"sluice/internal/ui/manual"
 )
 
