@@ -13,6 +13,11 @@ type staffPeople interface {
 	HasRole(m Mailbox) bool
 }
 
+// rememberingPeople are People who know which mailboxes were removed from a tenant's list, and are not to be joined.
+type rememberingPeople interface {
+	StaysApart(tenant string, m Mailbox) bool
+}
+
 // addAliasDomains checks Level.AliasOf, and notes it in the zone of the alias and the resident of the main domain. Call it
 // after joinDomains.
 func (b *builder) addAliasDomains() {
@@ -98,7 +103,13 @@ func (s *Snapshot) Joins(m Mailbox, main string) bool {
 	person := s.followEntries(twin)
 	staysHere := s.Route(person.Domain) != nil && s.TenantOf(person.Domain) == s.TenantOf(main)
 	leadsBack := !s.hasEntry(person) && (s.MainDomain(person.Domain) != "" || person.Domain == m.Domain)
-	return staysHere && !leadsBack && !s.hasRole(m)
+	return staysHere && !leadsBack && !s.hasRole(m) && !s.staysApart(m)
+}
+
+// staysApart reports whether an address was a mailbox of its own until it was removed from the list.
+func (s *Snapshot) staysApart(m Mailbox) bool {
+	people, ok := s.people.(rememberingPeople)
+	return ok && people.StaysApart(s.TenantOf(m.Domain), m)
 }
 
 // hasEntry reports whether an address is an alias, is in a list of mailboxes, or has settings of its own.

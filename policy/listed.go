@@ -80,16 +80,17 @@ func (s *Snapshot) HasMailbox(to Mailbox) bool {
 
 // LacksMailbox reports whether a recipient, as named in RCPT, is known not to exist: its tenant has
 // "recipients: listed", and a complete list without it. Aliases and postmasters always exist. So does an address at an
-// alias domain if the same name at the main domain does, also if a role keeps the two apart.
+// alias domain if the same name at the main domain does, also if a role keeps the two apart, but not once it has been
+// removed from the list.
 func (s *Snapshot) LacksMailbox(to Mailbox) bool {
-	if main := s.MainDomain(to.Domain); main != "" && !s.LacksMailbox(Mailbox{to.Local, main}) {
+	person, _ := withoutDetail(to)
+	if main := s.MainDomain(to.Domain); main != "" && !s.staysApart(person) && !s.LacksMailbox(Mailbox{to.Local, main}) {
 		return false
 	}
 	lists := s.mailboxLists()
 	if lists == nil || s.incomplete {
 		return false
 	}
-	person, _ := withoutDetail(to)
 	for _, m := range [...]Mailbox{to, person} {
 		if _, listed := s.listedMailbox(m); listed || find(s.aliases, m) != nil || isPostmaster(m) {
 			return false

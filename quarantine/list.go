@@ -193,7 +193,8 @@ func (q *Query) wants(h *Held) bool {
 	}
 	text := casefold.String(strings.Join([]string{h.Name, h.From, h.Sender, h.Rcpt, h.Subject, h.subject, mailaddr.Fold(h.From), mailaddr.Fold(h.Sender)}, "\n"))
 	for word := range strings.FieldsSeq(q.Text) {
-		if !strings.Contains(text, casefold.String(word)) && !strings.Contains(text, mailaddr.Fold(word)) {
+		isSentTo := h.entry != nil && h.entry.Card.IsSentTo(word)
+		if !isSentTo && !strings.Contains(text, casefold.String(word)) && !strings.Contains(text, mailaddr.Fold(word)) {
 			return false
 		}
 	}

@@ -27,6 +27,8 @@ type deed struct {
 	Bound bool `json:"bound,omitempty"`
 	// Further is true if the address has Left as a further one, which says nothing about its recipient.
 	Further bool `json:"further,omitempty"`
+	// Apart is true if the address has Left as a mailbox, and so is not joined. Versions up to 0.10.0 did not note it.
+	Apart bool `json:"apart,omitempty"`
 	// Renamed is for a further address that was a mailbox. Versions up to 0.4.0 did not note it.
 	Renamed *newName `json:"renamed,omitempty"`
 	// Away is true if the address was a mailbox, and leads or led to a colleague since.
@@ -341,8 +343,13 @@ func (p people) TenureOf(tenant, owner string) (t tenure.Tenure) {
 	}
 	if d := p.deeds.of(owner); d != nil && strings.Contains(owner, "@") {
 		t.Number, t.Since, t.Lent, t.To = d.now().Number, d.now().Since, d.Lent, d.To
-		t.IsRemoved = d.Left
+		t.IsRemoved, t.IsFurther = d.Left, d.Left && d.Further
 		t.Kept, t.Renames, t.Formerly, t.IsOldName = d.Kept, d.Renames, d.Formerly, d.Renamed != nil && d.Renamed.To != ""
+	}
+	if strings.Contains(owner, "@") && p.lists.Used() {
+		m := parseMailbox(owner)
+		mailbox, _ := p.lists.MailboxOf(tenant, m)
+		t.IsFurther = t.IsFurther || mailbox != m
 	}
 	if number > 0 || t.Number > 0 || disputed {
 		t.Mark = fmt.Sprint(number, t.Number, disputed)

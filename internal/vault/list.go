@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"sluice/internal/mail/fieldtext"
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/casefold"
 )
 
@@ -340,7 +341,17 @@ func (s *search) hasWords(c *Card) bool {
 		fields = append(append(fields, c.Attachments...), c.Text)
 	}
 	text := casefold.String(strings.Join(fields, "\n"))
-	return !slices.ContainsFunc(s.words, func(word string) bool { return !strings.Contains(text, word) })
+	return !slices.ContainsFunc(s.words, func(word string) bool { return !strings.Contains(text, word) && !c.IsSentTo(word) })
+}
+
+// IsSentTo reports whether a word of a search is the address that the sender used, and the mailbox has another. A part of an
+// address is not enough, as a word such as the company's name would find all of its mail.
+func (c *Card) IsSentTo(word string) bool {
+	if !strings.Contains(word, "@") {
+		return false
+	}
+	word = mailaddr.Fold(word)
+	return word != mailaddr.Fold(c.Mailbox) && (word == mailaddr.Fold(c.Envelope.To) || word == mailaddr.Fold(c.Envelope.Given))
 }
 
 // HasMessageID reports whether the message has this id, which is without angle brackets.

@@ -91,6 +91,8 @@ type Tenure struct {
 	Formerly []string
 	// IsRemoved is true if the address was taken from a list of mailboxes, and has not come back.
 	IsRemoved bool
+	// IsFurther is true if a list of mailboxes has the address as a further one, or had it so when it was removed.
+	IsFurther bool
 	// IsOldName is true if a renamed mailbox has kept this address as a further one.
 	IsOldName bool
 	// Lent is when the address was last made to lead to somebody else's mailbox, and To is that, for an alias. If Lent is 0, an

@@ -58,7 +58,8 @@ func (n Names) TenureOf(owner string) tenure.Tenure {
 }
 
 // RecipientOf returns to whom an entry is delivered: to the address that its sender used, as long as that leads to
-// the mailbox under which it is filed. A copy of sent mail goes to its sender, never to its recipient again.
+// the mailbox under which it is filed, or has only been parted from it. A copy of sent mail goes to its sender, never to
+// its recipient again.
 func (n Names) RecipientOf(c *vault.Card) string {
 	rcpt, err := wire.ParseRcpt([]byte("TO:<"+c.Envelope.To+">"), wire.SMTPUTF8)
 	if c.Outgoing {
@@ -68,10 +69,25 @@ func (n Names) RecipientOf(c *vault.Card) string {
 		return c.Envelope.To
 	}
 	mailbox, _ := tenure.Place(n, c.Mailbox, c.Filing())
-	if personOf(n.Policy, rcpt.To) != mailbox {
-		return mailbox
+	if person := personOf(n.Policy, rcpt.To); person == mailbox || n.isParted(rcpt.To, person, c) {
+		return c.Envelope.To
 	}
-	return c.Envelope.To
+	return mailbox
+}
+
+// isParted reports whether an entry's recipient was joined to its mailbox, and is now a mailbox of its own with the same
+// holder and tenant. Only joined and further addresses have mail filed in another domain, and the list notes what
+// becomes of the latter.
+func (n Names) isParted(to wire.Path, person string, c *vault.Card) bool {
+	m, _ := policy.ParseMailbox(person)
+	name, _, _ := strings.Cut(mailaddr.Lower(to.Local()), "+")
+	domain, _ := policy.NormalDomain(to.Domain())
+	isOwnMailbox := m.Domain == domain && (m.Local == name || m.Local == mailaddr.Lower(to.Local()))
+	if !isOwnMailbox || domain == policy.DomainOf(c.Mailbox) || n.Policy.Route(domain) == nil {
+		return false
+	}
+	t := n.TenureOf(person)
+	return !t.IsFurther && t.Since <= c.Received.UnixMicro() && t.IsTenants(c.Filing())
 }
 
 // belongs reports whether an entry is delivered without the word of an admin: no other person or tenant has its address.

@@ -116,7 +116,7 @@ func TestAliasDomainGivesNamesakesNothing(t *testing.T) {
 		l.must(it, joinDomains, nil)
 		l.must(it, "POST "+listOfX+` {"remove": ["kim@b.test"]}`, nil)
 		l.give(vault.Held, kim2, "third")
-		l.wantList(l.anyPod().signIn(kim), "/quarantine", "first third")
+		l.wantList(l.anyPod().signIn(kim), "/quarantine", "first")
 		l.wantBlocked(kim, "")
 	})
 	withTwoAddresses(t, func(l *life, it string) {
