@@ -87,6 +87,7 @@ func Run(q *web.Call, text string, page *Preview, o addrlist.Options, plan plann
 	}
 	page.Wrong, page.ColumnsAt, page.Unsure, page.Remarks = wrong, found.ColumnsAt, found.Unsure, GroupRemarks(found)
 	page.Text, page.Packed = Carry(text)
+	q.PostForm.Set("packed", page.Packed) // ReadForm has dropped it, and the gate's question sends the form again
 	return page, err
 }
 

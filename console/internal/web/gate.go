@@ -153,10 +153,15 @@ func (c *Gate) SaveEdit(q *Call, changes []settings.Change, list *ListEdit) erro
 	if err != nil {
 		return err
 	}
+	joins, err := c.checkJoins(q, changes, list)
+	if err != nil {
+		return err
+	}
 	rerouted := c.listRerouted(changes)
 	if err := c.savePermitted(q, changes, list); err != nil {
 		return err
 	}
+	q.Once.Warnings = append(q.Once.Warnings, joins...)
 	if len(rerouted) > 0 {
 		c.WarnOfServers(q.Context(), q, backend.DomainTest{Owners: rerouted, Began: began})
 	}

@@ -66,6 +66,8 @@ type Call struct {
 	isSiteWide bool
 	// refused is true once the trail has a line about a change that the visitor may not make.
 	refused bool
+	// question is shown in place of the handler's page, as the gate has saved nothing.
+	question *joinQuestion
 	// TakeTurn waits until the request may be a large one, unless it has done so before. See awaitTurn.
 	TakeTurn func() error
 }
@@ -131,6 +133,8 @@ func (c *server) answer(e *Endpoint, w http.ResponseWriter, r *http.Request, asJ
 		page = own.Template()
 	}
 	switch {
+	case q.question != nil:
+		c.writePage(q, "joining", http.StatusOK, q.question)
 	case err != nil && result != nil && !redirects && !asJSON: // the page shows what was typed, to correct it
 		c.writePage(q, page, c.log.FailureOf(err).Status, result)
 	case err != nil:

@@ -1,0 +1,31 @@
+package routing
+
+// A Join is what a change of roles, settings or mailboxes does to an address at an alias domain.
+type Join struct {
+	Step    Step
+	Address string
+	Mailbox string // to which it will be joined, was joined, or is not joined
+}
+
+// A Step is the kind of a Join.
+type Step int
+
+const (
+	Joins      Step = iota // nothing keeps the address apart any more
+	Parts                  // it becomes a mailbox of its own
+	StaysApart             // it is a mailbox that leaves the list
+)
+
+// String describes j in words that are true both before the change and after it.
+func (j Join) String() string {
+	switch j.Step {
+	case Joins:
+		return "This joins " + j.Address + " to " + j.Mailbox + ", as nothing else keeps it apart. Whoever has " + j.Mailbox +
+			" can then read its quarantine, its copies and its history."
+	case Parts:
+		return "This parts " + j.Address + " from " + j.Mailbox + ". It then has its own quarantine, digest and sign-in, and the lists and settings of " +
+			j.Mailbox + " no longer count for it."
+	}
+	return "Once it is removed, " + j.Address + " stays apart from " + j.Mailbox + ", and “Only listed mailboxes” rejects its mail. " +
+		"If both are the same person’s, list it as an additional address of " + j.Mailbox + "."
+}

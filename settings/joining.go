@@ -1,0 +1,148 @@
+package settings
+
+import (
+	"maps"
+	"slices"
+
+	lists "sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/routing"
+	"sluice/policy"
+)
+
+// Policy decides at each look whether an address is joined. So the way to learn what a change does is to ask the policy
+// that would follow from it.
+
+// ForeseeJoins returns the addresses that some changes would join or part in passing. It saves nothing. For changes that
+// Put refuses, it returns nothing.
+func (p people) ForeseeJoins(changes []Change) []routing.Join {
+	before := p.inForce.Load()
+	if before == nil || !before.HasAliasDomains() || !slices.ContainsFunc(changes, mayJoin) {
+		return nil
+	}
+	all, err := p.compared(changes)
+	if err != nil {
+		return nil
+	}
+	all = slices.Concat(p.clearBelow(all, true))
+	all = slices.DeleteFunc(all, func(c checked) bool { return c.needless || c.kind == deedKind })
+	slices.SortFunc(all, checked.compare)
+	var named []string
+	for _, c := range all {
+		switch _, whose, _ := normalOwner(c.Owner); {
+		case c.kind.is(role), c.kind.number == aliasNumber:
+			named = append(named, c.Name)
+		case whose == mailboxes && c.kind.appliesTo(whose):
+			named = append(named, c.Owner)
+		}
+	}
+	if len(named) == 0 {
+		return nil
+	}
+	after, err := p.tryChanges(all)
+	if err != nil {
+		return nil
+	}
+	return plannedPeople{people: p, changes: all}.compareJoins(before, after, named)
+}
+
+// mayJoin reports whether a change is of a kind on which joining can depend.
+func mayJoin(c Change) bool {
+	k := kindOf(c.Kind)
+	return k.is(applies) && !k.is(joined)
+}
+
+// ForeseeListJoins is ForeseeJoins for a change of a list of mailboxes.
+func (p people) ForeseeListJoins(plan *lists.Plan) []routing.Join {
+	in := p.inForce.Load()
+	if in == nil || !in.HasAliasDomains() {
+		return nil
+	}
+	planned := plannedPeople{people: p, effects: map[policy.Mailbox]lists.Effect{}}
+	var named []string
+	for _, e := range plan.Effects {
+		planned.effects[parseMailbox(e.Address)] = e
+		named = append(named, e.Address)
+	}
+	return planned.compareJoins(in, in, named)
+}
+
+// plannedPeople answer what Policy.Joins asks as if some changes, or the effects of a plan, were saved.
+type plannedPeople struct {
+	people
+	changes []checked // sorted
+	effects map[policy.Mailbox]lists.Effect
+}
+
+// compareJoins returns what happens to the addresses whose joining can depend on the named ones, sorted.
+func (p plannedPeople) compareJoins(before, after *policy.Snapshot, named []string) (all []routing.Join) {
+	settings := p.settingsOf(p.file.Load())
+	settings.People = p
+	after, err := after.WithRuntime(&settings)
+	if err != nil {
+		return nil
+	}
+	concerned := map[string]policy.Mailbox{}
+	for _, address := range named {
+		m := parseMailbox(address)
+		for _, in := range []*policy.Snapshot{before, after} {
+			target, _ := in.Alias(m)
+			for _, one := range append(in.JoinedAddresses(m), m, target) {
+				if main := before.MainDomain(one.Domain); main != "" && main == after.MainDomain(one.Domain) {
+					concerned[string(one.AppendAddress(nil))] = one
+				}
+			}
+		}
+	}
+	for _, address := range slices.Sorted(maps.Keys(concerned)) {
+		m := concerned[address]
+		_, wasJoined := before.MainAddress(m)
+		_, isJoined := after.MainAddress(m)
+		add := func(step routing.Step, mailbox policy.Mailbox) {
+			all = append(all, routing.Join{Step: step, Address: address, Mailbox: string(mailbox.AppendAddress(nil))})
+		}
+		switch was, is := before.Person(m), after.Person(m); {
+		case isJoined && !wasJoined && is != was:
+			add(routing.Joins, is)
+		case wasJoined && is == m:
+			add(routing.Parts, was)
+		case p.removesMailbox(m):
+			add(routing.StaysApart, policy.Mailbox{Local: m.Local, Domain: after.MainDomain(m.Domain)})
+		}
+	}
+	return all
+}
+
+func (p plannedPeople) HasRole(m policy.Mailbox) bool {
+	address := string(m.AppendAddress(nil))
+	gives := func(c checked) bool { return c.kind.is(role) && c.Name == address && c.Value != "" }
+	stays := func(c checked) bool {
+		_, isChanged := slices.BinarySearchFunc(p.changes, c, checked.compare)
+		return !isChanged
+	}
+	return slices.ContainsFunc(p.changes, gives) || slices.ContainsFunc(p.listRoles(address), stays)
+}
+
+func (p plannedPeople) HasMailboxes() bool { return len(p.effects) > 0 || p.people.HasMailboxes() }
+
+func (p plannedPeople) MailboxOf(tenant string, m policy.Mailbox) (policy.Mailbox, bool) {
+	e, isChanged := p.effects[m]
+	switch {
+	case !isChanged:
+		return p.people.MailboxOf(tenant, m)
+	case e.After.Of != "":
+		return parseMailbox(e.After.Of), true
+	}
+	return m, e.After.Listed
+}
+
+func (p plannedPeople) StaysApart(tenant string, m policy.Mailbox) bool {
+	if _, isChanged := p.effects[m]; isChanged {
+		return p.removesMailbox(m)
+	}
+	return p.people.StaysApart(tenant, m)
+}
+
+func (p plannedPeople) removesMailbox(m policy.Mailbox) bool {
+	e := p.effects[m]
+	return e.Before.IsMailbox() && !e.After.Listed
+}
