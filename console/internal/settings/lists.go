@@ -34,6 +34,7 @@ type listPage struct {
 	Block []entry `json:"block"`
 	Intake
 	AfterBlock *web.AfterBlock `json:"after_block,omitempty"`
+	Warnings   []string        `json:"warnings,omitempty"`
 
 	Below     []entryBelow  `json:"-"`
 	Banned    *bannedBoxes  `json:"-"` // nil: not for this visitor
@@ -66,6 +67,10 @@ func (c *Pages) listsOf(p *web.Person, owner string) *listPage {
 	page.Allow = c.entries(owner, settings.Allow, file.Allow)
 	page.Block = c.entries(owner, settings.Block, file.Block)
 	page.Reported = c.reports.ListReportedSenders(p, owner)
+	if main := c.setup.MainDomain(owner); main != "" {
+		page.Warnings = []string{"As an alias of " + main + ", this domain has that one’s lists. Those of " + owner +
+			" count only for addresses that are not joined, so add senders to the lists of " + main + "."}
+	}
 	if owner == policy.Everybody {
 		for _, e := range c.Site.Commanded() {
 			list := &page.Allow

@@ -33,6 +33,7 @@ type Gap struct {
 	// Removable means that the visitor may remove the allow entry, and that it is not conditional, and so about other mail.
 	Removable bool   `json:"removable,omitempty"`
 	Name      string `json:"-"` // of the owner; "": everybody
+	Main      string `json:"-"` // the main domain, if the gap is that the owner is its alias
 
 	changes []settings.Change // that the page's button makes
 }
@@ -63,6 +64,9 @@ func (c *Gate) checkBlocks(q *Call, blocks []remedy.Block) *AfterBlock {
 		}
 		if g.Owner != policy.Everybody && g.Owner != remedy.Commands {
 			one.Name = c.setup.NameOwner(g.Owner)
+		}
+		if g.Why == remedy.ByAlias {
+			one.Main = c.setup.MainDomain(g.Owner)
 		}
 		after.StillGets = append(after.StillGets, one)
 	}

@@ -143,6 +143,9 @@ func (c *Gate) NoteOfTyped(q *Call, owner string, add, remove Listing) *Note {
 	if slices.ContainsFunc(add.Allow, func(entry string) bool { return remedy.Warn(entry) == "" }) {
 		n.Text += " Mail that may be forged is still checked, unless the entry names its network."
 	}
+	if main := c.setup.MainDomain(owner); main != "" && n.Undo != nil {
+		n.Class, n.Text = "soon", "This changes nothing for the addresses that are joined to "+main+"."
+	}
 	if len(add.Block) > 0 {
 		n.AddBlock(c.checkTypedBlocks(q, owner, add.Block))
 	}

@@ -113,7 +113,10 @@ func (l *level) isChangedBelow(d direction, rule string) bool {
 
 // checkLists lists entries whose rule is off. They may still count: custom rules read the lists, and one list outranks another.
 func (l *level) checkLists() {
-	d := direction{own: l.own, above: l.above}
+	d, main := direction{own: l.own, above: l.above}, ""
+	if _, isMailbox := l.mailbox(); l.hasDomain() && !isMailbox {
+		main = l.Policy.MainDomain(l.owner)
+	}
 	for _, list := range []struct {
 		key, rule string
 		isSet     bool
@@ -127,6 +130,9 @@ func (l *level) checkLists() {
 	} {
 		if list.isSet && d.isOff(list.rule) && !l.isChangedBelow(d, list.rule) {
 			l.add(list.key, "its rule is off; write rules: {%s: {off: false}}", list.rule)
+		}
+		if list.isSet && main != "" {
+			l.add(list.key, "joined addresses have the lists of the main domain; write these entries for %s", main)
 		}
 	}
 }

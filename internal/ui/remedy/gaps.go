@@ -45,7 +45,7 @@ const (
 	ByShadow     Cause = "shadow"
 	ByRule       Cause = "rule" // policy.RuleBlock is off, or has another action
 	ByPostmaster Cause = "postmaster"
-	ByAlias      Cause = "alias" // of a mailbox to which the list does not apply
+	ByAlias      Cause = "alias" // of a mailbox to which the list does not apply, or of a domain
 )
 
 // A Source says who keeps a list.
@@ -94,6 +94,9 @@ func (a Adviser) FindGaps(ctx context.Context, blocks []Block, sees func(owner s
 		settled := s.listSettled(owner)
 		s.findInactive(owner, settled)
 		s.findAllowed(owner, settled, own)
+		if isDomain(owner) && s.Policy.MainDomain(owner) != "" {
+			s.found[Gap{Owner: owner, Why: ByAlias}] = true
+		}
 		if aliases != nil {
 			s.findLeaving(owner, aliases(owner))
 		}

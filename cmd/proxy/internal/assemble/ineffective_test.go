@@ -206,6 +206,7 @@ func TestEveryListTakesStarsAndFilesOrSaysSo(t *testing.T) {
 func TestIneffectiveSettingsAreListed(t *testing.T) {
 	for _, c := range []struct{ yaml, wrong, right, want string }{
 		{"contact: …\nmailboxes: {info@y.test: {block: [a.test]}}", "info@y.test", "it@y.test", "mailboxes[info@y.test].block: every sender"},
+		{"domain_settings: {z.test: {block: [a.test], …}}", "alias_of: y.test", "allow: [b.test]", "domain_settings[z.test].block: joined addresses have the lists of the main domain; write these entries for y.test"},
 		{"mailboxes: {postmaster@y.test: {thresholds: {reject: …}}}", "9", "0", "mailboxes[postmaster@y.test].thresholds: every sender"},
 		{"  - {domains: [x.test], mx: true, soft: …}\nsoft: true", "false", "true", "routes[3].soft: a level above, or the route"},
 		{"  - {domains: [x.test], mx: true, soft: …}\ndomain_settings: {x.test: {soft: false}}", "true", "false", "domain_settings[x.test].soft: a level above, or the route"},
