@@ -13,7 +13,8 @@ import (
 	"sluice/policy"
 )
 
-// FindBelongingsAt is FindBelongings for all addresses of a domain. unchecked says why there may be more, or is "".
+// FindBelongingsAt is FindBelongings for all addresses of a domain that have records or mail, even if their Belongings
+// are empty. unchecked says why there may be more, or is "".
 func (c *Pages) FindBelongingsAt(ctx context.Context, domain string) (_ map[string]web.Belongings, unchecked string) {
 	found := map[string]bool{}
 	if people, ok := c.site.Adviser().People.(interface{ OwnersNear(string) iter.Seq[string] }); ok {
@@ -33,6 +34,11 @@ func (c *Pages) FindBelongingsAt(ctx context.Context, domain string) (_ map[stri
 		addresses, unchecked = addresses[:mostChecked], fmt.Sprintf("Only the first %d addresses were checked for stored mail and lists.", mostChecked)
 	}
 	all, err := c.FindBelongings(ctx, addresses)
+	for _, address := range addresses {
+		if _, has := all[address]; !has {
+			all[address] = web.Belongings{}
+		}
+	}
 	if err != nil || !isWhole || !areAllCounted {
 		unchecked = "Some mail could not be counted: there is too much, a store is slow, or it is sealed to another key. Its addresses may be missing here."
 	}

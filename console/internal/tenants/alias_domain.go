@@ -1,8 +1,10 @@
 package tenants
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/routing"
@@ -38,7 +40,8 @@ func (c *Pages) findAliasing(p *web.Person, tenant, domain string) aliasing {
 type aliasPage struct {
 	Domain string `json:"domain"`
 	Main   string `json:"alias_of"`
-	// Joined and Apart are the addresses that have stored mail or lists. They are empty if the domain is an alias already.
+	// Joined are the addresses that have stored mail or lists, and Apart also those with other records. Both are empty if
+	// the domain is an alias already.
 	Joined   []aliasRow `json:"joined"`
 	Apart    []aliasRow `json:"apart"`
 	Warnings []string   `json:"warnings,omitempty"`
@@ -54,6 +57,8 @@ type aliasRow struct {
 	Mailbox string `json:"mailbox,omitempty"` // that gets it
 	Stored  int    `json:"stored"`
 	Entries int    `json:"list_entries"`
+	// Why says why the address is not joined, or is joined without its earlier mail.
+	Why string `json:"why,omitempty"`
 }
 
 // findAliasPage returns the page that a request is about, without its addresses. An empty main asks to end the alias.
@@ -103,21 +108,67 @@ func (c *Pages) addAddresses(q *web.Call, page *aliasPage) {
 		b := belongings[address]
 		row := aliasRow{Address: address, Stored: b.Stored + b.AtSenders, Entries: len(b.Entries)}
 		m, _ := policy.ParseMailbox(address) // mail or records are filed under it
-		if !in.Joins(m, page.Main) || c.site.TenureOf(address).IsRemoved {
+		if !in.Joins(m, page.Main) {
+			row.Why = c.explainApart(m, page.Main)
 			page.Apart = append(page.Apart, row)
 			continue
 		}
-		row.Mailbox = string(in.Person(policy.Mailbox{Local: m.Local, Domain: page.Main}).AppendAddress(nil))
-		page.Joined = append(page.Joined, row)
+		if c.site.TenureOf(address).IsRemoved {
+			row.Why = "Its earlier mail and lists are left out, as it was removed from the list of mailboxes."
+		}
+		if row.Mailbox = string(in.Person(policy.Mailbox{Local: m.Local, Domain: page.Main}).AppendAddress(nil)); !b.IsEmpty() {
+			page.Joined = append(page.Joined, row)
+		}
 	}
 	if unchecked != "" {
 		page.Warnings = append(page.Warnings, unchecked)
 	}
+	c.warnOfUnknown(q, page)
 	file := c.Site.File(page.Domain)
 	entries := slices.Concat(c.setup.Names(page.Domain, settings.Block), file.Block, c.setup.Names(page.Domain, settings.Allow), file.Allow)
 	if len(entries) > 0 {
 		page.Warnings = append(page.Warnings, "The domain "+page.Domain+" has lists of its own ("+web.NameFirst(entries)+
 			"). They will not count for joined addresses, so add what you need to those of "+page.Main+".")
+	}
+}
+
+// explainApart says why policy does not join an address.
+func (c *Pages) explainApart(m policy.Mailbox, main string) string {
+	in, address := c.site.Adviser().Policy, string(m.AppendAddress(nil))
+	_, isAlias := in.Alias(m)
+	own, _ := in.Own(address)
+	switch {
+	case isAlias:
+		return "It is an alias."
+	case in.Person(m) != m:
+		return "It is an address of " + c.setup.RecordOwner(address) + "."
+	case in.HasMailbox(m):
+		return "It is in the list of mailboxes."
+	case own != nil:
+		return "It has settings of its own."
+	case c.rights.PersonAt(address).Highest() > web.User:
+		return "It has a role."
+	case c.site.TenureOf(address).IsRemoved:
+		return "It was removed from the list of mailboxes. To join it, list it as an additional address."
+	}
+	return "Its name at " + main + " leads to another organisation or back to an alias domain, or an alias with a role leads to it."
+}
+
+// warnOfUnknown names the mailboxes that would get joined addresses, although their server does not know them.
+func (c *Pages) warnOfUnknown(q *web.Call, page *aliasPage) {
+	var mailboxes []string
+	for _, row := range page.Joined {
+		mailboxes = append(mailboxes, row.Mailbox)
+	}
+	unknown, skipped := c.site.FindUnknown(q.Context(), web.Union(mailboxes, nil))
+	if len(unknown) > 0 {
+		page.Warnings = append(page.Warnings, "Your mail server, or your list of mailboxes, does not know these main addresses: "+
+			strings.Join(unknown, ", ")+". They can get no digest and no sign-in link. Create them, or keep their addresses at "+
+			page.Domain+" apart by listing those as mailboxes.")
+	}
+	if skipped > 0 {
+		page.Warnings = append(page.Warnings, fmt.Sprintf("Main addresses that were not checked: %d. The mail server gave no "+
+			"clear answer in time, or more questions could get this host banned there. Make sure that they exist.", skipped))
 	}
 }
 

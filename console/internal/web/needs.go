@@ -189,6 +189,8 @@ func (plainSite) SendSampleDigest(context.Context, string) error { return errors
 
 func (plainSite) TestDomains(context.Context, backend.DomainTest) []string { return nil }
 
+func (plainSite) FindUnknown(_ context.Context, all []string) ([]string, int) { return nil, len(all) }
+
 func (plainSite) TestRecipients(_ context.Context, domain string) backend.Check {
 	return backend.Check{Text: "This program cannot test the server of " + domain + "."}
 }

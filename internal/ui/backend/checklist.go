@@ -20,6 +20,9 @@ type Readiness interface {
 	TestRecipients(ctx context.Context, domain string) Check
 	// TestDomains asks servers whether they accept their domains. It returns warnings, also about what it has left out.
 	TestDomains(ctx context.Context, t DomainTest) []string
+	// FindUnknown returns those of some canonical addresses that their servers or lists do not know, and for how many it
+	// could not ask within the limits of TestDomains.
+	FindUnknown(ctx context.Context, addresses []string) (unknown []string, skipped int)
 	// TestScanners asks each DNS list and each antivirus engine.
 	TestScanners(ctx context.Context) []Check
 	// ScanTestVirus returns nil if a message with EICAR for a mailbox is rejected, or would be without shadow mode.

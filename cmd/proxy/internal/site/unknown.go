@@ -1,0 +1,59 @@
+package site
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"sluice/internal/mail/bounce"
+	"sluice/internal/mail/inquiry"
+	"sluice/policy"
+)
+
+// maxAddresses is how many mailboxes one test asks for: 100, which every server must take at once (RFC 5321
+// section 4.5.3.1.8).
+const maxAddresses = 100
+
+// FindUnknown implements backend.Readiness.
+func (s *Site) FindUnknown(ctx context.Context, addresses []string) (unknown []string, skipped int) {
+	ctx, cancel := limitProbes(ctx)
+	defer cancel()
+	var series inquiry.Series
+	defer series.Close()
+	in, asked := s.Policy(), 0
+	began := time.Now().Add(-refusalSpan) // all replies that are remembered count, as people open a page again and again
+	for _, address := range addresses {
+		m, _ := policy.ParseMailbox(address) // it is canonical
+		route := in.Route(m.Domain)
+		if route == nil || in.LacksMailbox(m) {
+			unknown = append(unknown, address)
+			continue
+		}
+		if asked >= maxAddresses {
+			skipped++
+			continue
+		}
+		asked++
+		switch r, whyNot := s.askSparingly(ctx, &series, makeProbe(route, m), began); {
+		case whyNot == "" && r.Class() == 2:
+		case whyNot == "" && bounce.IsNoMailbox(r, bounce.AtRCPT):
+			unknown = append(unknown, address)
+		case whyNot == whyRefusals: // later addresses may have their reply already
+			skipped++
+		default: // the server would say the same to the others
+			skipped, asked = skipped+1, maxAddresses
+		}
+	}
+	return unknown, skipped
+}
+
+// makeProbe returns the probe for a mailbox at the first server of its route.
+func makeProbe(route *policy.Route, m policy.Mailbox) probe {
+	if route.MX {
+		return probe{server: "The MX of " + m.Domain, domain: m.Domain, local: m.Local, route: route}
+	}
+	one := *route
+	one.Servers = []policy.Server{slices.MinFunc(route.Servers, func(a, b policy.Server) int { return cmp.Compare(a.Priority, b.Priority) })}
+	return probe{server: one.Servers[0].Address, domain: m.Domain, local: m.Local, route: &one}
+}
