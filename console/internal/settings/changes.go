@@ -100,14 +100,20 @@ func (c *Pages) findChanges(p *web.Person, scope string, before time.Time, most 
 	sees, within := c.sees(p), c.rights.ReachOf(p)
 	wants := sees
 	if scope != "" {
+		chosen := []string{scope}
+		if scope == policy.Everybody { // it is a level of every owner, but here it means the domains without a tenant
+			chosen = c.rights.OwnersIn(p, scope)
+		}
+		isChosen := func(level string) bool { return slices.Contains(chosen, level) }
 		wants = func(owner string) bool {
-			return slices.Contains(c.setup.Levels(owner), scope) && (sees == nil || sees(owner))
+			return slices.ContainsFunc(c.setup.Levels(owner), isChosen) && (sees == nil || sees(owner))
 		}
 		if tenant, _ := c.setup.TenantOf(scope); tenant != "" {
 			within = []string{policy.TenantOwner + tenant}
 		}
 	}
-	found := c.Book.Changes(settings.Filter{Owner: wants, Before: before, Limit: most, Present: !p.All, Within: within})
+	present := !p.All || strings.HasPrefix(scope, policy.TenantOwner) // a tenant's domain may have been another's
+	found := c.Book.Changes(settings.Filter{Owner: wants, Before: before, Limit: most, Present: present, Within: within})
 	if p.All || scope != "" && scope != p.Mailbox {
 		return found
 	}

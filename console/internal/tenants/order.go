@@ -74,7 +74,18 @@ func (c *Pages) selectTenants(query listQuery) (s selection) {
 			s.holder = name
 		}
 	}
+	if name, isNarrowed := strings.CutPrefix(query.scope, policy.TenantOwner); isNarrowed {
+		return s.keepOnly(name)
+	}
 	return s
+}
+
+// keepOnly returns s without all other tenants. The one that is left is the holder, as that is part of an orderKey.
+func (s selection) keepOnly(name string) selection {
+	if name != s.holder && !slices.Contains(s.named, name) {
+		return selection{}
+	}
+	return selection{holder: name}
 }
 
 func (s selection) size() int { return len(s.named) + min(len(s.holder), 1) }

@@ -54,6 +54,7 @@ type listQuery struct {
 	reverse    bool
 	next       string // in the order of names the last name of the page before, else the number of rows before
 	limit      int
+	scope      string // the only tenant to list, as an owner; "": all
 }
 
 // isByName reports whether the query is for the order in which a page's next stays valid while tenants come and go.
@@ -63,7 +64,7 @@ func parseListQuery(q *web.Call) (l listQuery, err error) {
 	fields := q.URL.Query()
 	l = listQuery{text: mailquery.TrimQuestion(fields.Get("q")), sort: byTrouble, reverse: fields.Get("reverse") == "true", next: fields.Get("next"), limit: pageRows}
 	if q.JSON {
-		l.sort, l.limit, l.byPrefix = byName, tenantLimit, true
+		l.sort, l.limit, l.byPrefix, l.scope = byName, tenantLimit, true, q.Scope
 	}
 	if text := fields.Get("limit"); text != "" {
 		if l.limit, err = strconv.Atoi(text); err != nil || l.limit < 1 || l.limit > maxTenantLimit {

@@ -188,15 +188,14 @@ func (c *Rights) OwnersOf(p *Person) []string {
 
 // NarrowOwners is OwnersOf for the tenant that the field tenant names, or else for the scope.
 func (c *Rights) NarrowOwners(q *Call, typed string) ([]string, error) {
-	p := q.Who
 	if typed = strings.TrimSpace(typed); typed == "" {
-		return c.OwnersIn(p, q.Scope), nil
+		return c.OwnersIn(q.Who, q.Scope), nil
 	}
-	name := strings.TrimPrefix(typed, policy.TenantOwner)
-	if _, known := c.Setup.Resolver.Tenant(name); !p.SeesAll() && (!known || p.Tenants[name] < Helpdesk) {
-		return nil, ErrNoTenant
+	scope, err := c.findTenantScope(q.Who, typed)
+	if err != nil {
+		return nil, err
 	}
-	return c.Setup.ownersIn(c.Setup.Tenant(name)), nil
+	return c.OwnersIn(q.Who, scope), nil
 }
 
 var ErrNoTenant = &Failure{Status: http.StatusNotFound, Text: "There is no such tenant, or you are not its admin.", Field: "tenant"}

@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"html"
+	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -20,10 +21,14 @@ const scopeField = "owner"
 // ownersPage matches the pages whose path is their scope.
 var ownersPage = regexp.MustCompile(`^/(lists|settings|rules)/`)
 
-// readScope sets the Scope of a request for a page. An unknown owner is an error, or a change would be for everybody.
+// readScope sets the Scope of a request. An unknown owner is an error, or a change would be for everybody.
 func (c *Rights) readScope(e *Endpoint, q *Call) (err error) {
-	if q.JSON || e.Least == Nobody || q.Who.Highest() < Helpdesk {
+	if e.Least == Nobody || q.Who.Highest() < Helpdesk {
 		return nil
+	}
+	if q.JSON {
+		q.Scope, err = c.findListScope(e, q)
+		return err
 	}
 	q.isSiteWide = e.Least == Operator
 	var scope string
@@ -36,6 +41,26 @@ func (c *Rights) readScope(e *Endpoint, q *Call) (err error) {
 		q.Scope = scope
 	}
 	return nil
+}
+
+// findListScope returns the tenant to which a program narrows a list, or "". Other calls have no scope: their path or
+// their body says what they are about.
+func (c *Rights) findListScope(e *Endpoint, q *Call) (scope string, err error) {
+	typed := strings.TrimSpace(q.URL.Query().Get("tenant"))
+	if typed == "" || e.Method != http.MethodGet || strings.Contains(e.Path, "{") {
+		return "", nil
+	}
+	return c.findTenantScope(q.Who, typed)
+}
+
+// findTenantScope returns the owner that the field tenant names. Staff of all tenants may name any, since a deleted
+// one still has mail and counts. A name that no tenant has had is a scope without rows.
+func (c *Rights) findTenantScope(p *Person, typed string) (scope string, err error) {
+	name := strings.TrimPrefix(typed, policy.TenantOwner)
+	if _, known := c.Setup.Resolver.Tenant(name); !p.SeesAll() && (!known || p.Tenants[name] < Helpdesk) {
+		return "", ErrNoTenant
+	}
+	return policy.TenantOwner + name, nil
 }
 
 // findScope returns the owner that a request's query names. A page about something outside it moves the scope there.
@@ -107,10 +132,10 @@ func (c *Rights) OwnersIn(p *Person, scope string) []string {
 
 // TenantInScope returns the tenant for a page that knows nothing smaller. ok is false if the page is not narrowed.
 func (c *Rights) TenantInScope(q *Call) (tenant string, ok bool) {
-	if named, _ := c.site.CountTenants(); named == 0 || q.Scope == "" {
+	tenant, _ = c.Setup.TenantOf(q.Scope)
+	if named, _ := c.site.CountTenants(); q.Scope == "" || named == 0 && tenant == "" {
 		return "", false
 	}
-	tenant, _ = c.Setup.TenantOf(q.Scope)
 	return tenant, q.Who.in(tenant) >= Helpdesk
 }
 

@@ -60,7 +60,7 @@ type Call struct {
 	Who    *Person          // nil: not signed in
 	JSON   bool             // from a program
 	Once   provision.Result // what only this answer shows
-	// Scope is the owner that staff have chosen for their pages; "": all that the visitor sees. See scope.go.
+	// Scope is the owner that staff have chosen for their pages, or a program for a list; "": all that the visitor sees. See scope.go.
 	Scope string
 	// isSiteWide is true on the operators' own pages, where only the menu keeps the Scope.
 	isSiteWide bool
