@@ -10,6 +10,7 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/group"
+	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 	"sluice/policy"
@@ -255,9 +256,12 @@ func (p *SettingsPage) listOwnLayers() layers {
 
 func (c *Pages) listStaffCards(_ *web.Call, page *SettingsPage, _ layers) []card {
 	own := page.listOwnLayers()
-	tracePeople := func(name, hint string, file, set []string) *field {
+	tracePeople := func(name, role, hint string, file, set []string) *field {
 		if len(file) > 0 {
-			hint += " Also, from the configuration file: " + strings.Join(file, ", ")
+			hint += " Also, from the configuration file: " + strings.Join(file, ", ") + "."
+		}
+		if listed := c.findListedStaff(page.Owner, role); len(listed) > 0 {
+			hint += " Also, from the list of mailboxes: " + strings.Join(listed, ", ") + "."
 		}
 		return own[1:].trace(field{Name: name, Label: language.Capitalise(name), Hint: hint, Kind: "lines"}, func(layer) string { return strings.Join(set, "\n") })
 	}
@@ -267,8 +271,8 @@ func (c *Pages) listStaffCards(_ *web.Call, page *SettingsPage, _ layers) []card
 	}
 	return []card{
 		page.makeCard("roles", "Roles", hint,
-			tracePeople("admins", "They can see all mail here, and change these settings.", page.File.Admins, page.Set.Admins),
-			tracePeople("helpdesk", "They can see what happened to mail, and release quarantined messages for others.", page.File.Helpdesk, page.Set.Helpdesk)),
+			tracePeople("admins", mailboxes.Admin, "They can see all mail here, and change these settings.", page.File.Admins, page.Set.Admins),
+			tracePeople("helpdesk", mailboxes.Helpdesk, "They can see what happened to mail, and release quarantined messages for others.", page.File.Helpdesk, page.Set.Helpdesk)),
 		page.makeCard("factor", "Second factor", "Staff enter a code from an app after the link by mail.", own.trace(field{
 			Name: factor.Setting, Label: "For all staff", Value: factor.Optional, Menu: makeMenu(factor.Optional, "Optional", factor.Required, "Required"),
 			Hint: "If it is required, staff who have none yet need an enrolment link from a higher role.",

@@ -160,7 +160,7 @@ func (c *Pages) patch(q *web.Call, owner string, in map[string]json.RawMessage) 
 	if in["aliases"] != nil && !imports.WantsPreview(q) { // a preview has shown them
 		losses = c.findAliasLosses(q, owner, all)
 	}
-	if err := c.gate.Save(q, all); err != nil {
+	if err := c.SaveAsked(q, owner, in, all); err != nil {
 		return err
 	}
 	q.Once.Warnings = append(q.Once.Warnings, losses.Sentences()...)

@@ -85,7 +85,7 @@ func (c *Pages) provision(q *web.Call, name string, in map[string]json.RawMessag
 	if err != nil {
 		return err
 	}
-	return c.gate.Save(q, append(all, more...))
+	return c.settings.SaveAsked(q, made.Owner, in, append(all, more...))
 }
 
 // addTenant takes the form for a new tenant. Unlike putTenant it changes none that exists.

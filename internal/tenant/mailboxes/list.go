@@ -56,6 +56,18 @@ func (l List) Count() (n int) {
 	return n
 }
 
+// CountByDomain returns the number of addresses at each domain, further ones included.
+func (l List) CountByDomain() map[string]int {
+	l.Index.mu.RLock()
+	defer l.Index.mu.RUnlock()
+	counts := map[string]int{}
+	l.each("", func(address string) bool {
+		counts[policy.DomainOf(address)]++
+		return true
+	})
+	return counts
+}
+
 // isMailbox reports whether an address with its entry is a mailbox of the tenant, and no further address of one.
 func (l List) isMailbox(address string, e Entry) bool {
 	return (e.of == "" || !l.owns(e.of)) && l.owns(address)
