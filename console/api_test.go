@@ -15,8 +15,8 @@ import (
 	"sluice/settings"
 )
 
-// describedBy returns a function that checks an answer against openapi.json.
-func describedBy(t *testing.T) func(q question, status, answer string) {
+// compileDescription returns a function that checks some JSON against the schema at a place in openapi.json.
+func compileDescription(t *testing.T) func(place, text string) {
 	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(description))
 	if err != nil {
 		t.Fatal(err)
@@ -26,21 +26,30 @@ func describedBy(t *testing.T) func(q question, status, answer string) {
 	if err := compiler.AddResource("openapi.json", document); err != nil {
 		t.Fatal(err)
 	}
-	return func(q question, status, answer string) {
+	return func(place, text string) {
 		t.Helper()
-		path := strings.NewReplacer("~", "~0", "/", "~1", "{", "%7B", "}", "%7D").Replace(q.path)
-		schema, err := compiler.Compile(fmt.Sprintf("openapi.json#/paths/%s/%s/responses/%s/content/application~1json/schema", path, strings.ToLower(q.method), status))
+		schema, err := compiler.Compile("openapi.json#" + place)
 		if err != nil {
-			t.Errorf("%s %s is not described: %v", q.method, q.path, err)
+			t.Errorf("%s is not described: %v", place, err)
 			return
 		}
-		value, err := jsonschema.UnmarshalJSON(strings.NewReader(answer))
+		value, err := jsonschema.UnmarshalJSON(strings.NewReader(text))
 		if err == nil {
 			err = schema.Validate(value)
 		}
 		if err != nil {
-			t.Errorf("%s %s: %v\n%s", q.method, q.path, err, answer)
+			t.Errorf("%s: %v\n%s", place, err, text)
 		}
+	}
+}
+
+// describedBy returns a function that checks an answer against openapi.json.
+func describedBy(t *testing.T) func(q question, status, answer string) {
+	check := compileDescription(t)
+	return func(q question, status, answer string) {
+		t.Helper()
+		path := strings.NewReplacer("~", "~0", "/", "~1", "{", "%7B", "}", "%7D").Replace(q.path)
+		check(fmt.Sprintf("/paths/%s/%s/responses/%s/content/application~1json/schema", path, strings.ToLower(q.method), status), answer)
 	}
 }
 

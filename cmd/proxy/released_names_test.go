@@ -196,8 +196,9 @@ func (n names) addSchema(api map[string]any, at string, part any) {
 			n.addSchema(api, at, inner)
 		}
 	case map[string]any:
-		if ref, _ := v["$ref"].(string); strings.HasPrefix(ref, "#/components/parameters/") {
-			n.addSchema(api, at, api["components"].(map[string]any)["parameters"].(map[string]any)[ref[strings.LastIndex(ref, "/")+1:]])
+		if ref, _ := v["$ref"].(string); ref != "" { // a field stays if its schema only gets a name
+			kind, name, _ := strings.Cut(strings.TrimPrefix(ref, "#/components/"), "/")
+			n.addSchema(api, at, api["components"].(map[string]any)[kind].(map[string]any)[name])
 		}
 		if v["in"] == "query" {
 			n.add(fmt.Sprint(at, "?", v["name"]))

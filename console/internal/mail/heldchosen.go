@@ -95,6 +95,7 @@ func (c *Pages) treatChosen(q *web.Call) (any, error) {
 
 // treatSelection returns a result for each message, and the fault of ours that has stopped it, if any.
 func (c *Pages) treatSelection(q *web.Call, in selection) (results []treated, down error) {
+	results = []treated{} // JSON has a list also if there are no messages
 	for _, one := range in.Messages {
 		t, err := treated{selected: selected{web.Plain(one.ID), web.Plain(one.Rcpt)}}, down
 		if down == nil {

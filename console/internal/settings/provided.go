@@ -9,6 +9,7 @@ import (
 	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/provision"
 	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
@@ -49,7 +50,8 @@ func (c *Pages) hasAdvanced(p *web.Person, owner string) bool {
 // changesAsked is changesFor with the settings of package provision. It notes in q what the answer shows once.
 func (c *Pages) changesAsked(q *web.Call, owner string, in map[string]json.RawMessage) ([]settings.Change, error) {
 	usual, names := maps.Clone(in), []string(nil)
-	for _, name := range slices.Sorted(maps.Keys(in)) {
+	maps.DeleteFunc(usual, func(name string, raw json.RawMessage) bool { return isPlaceholder(owner, name, raw) })
+	for _, name := range slices.Sorted(maps.Keys(usual)) {
 		_, isKey := provision.FindKey(owner, name)
 		if _, isList := providedLists[name]; isKey || isList && strings.HasPrefix(owner, policy.TenantOwner) {
 			delete(usual, name)
@@ -76,6 +78,21 @@ func (c *Pages) changesAsked(q *web.Call, owner string, in map[string]json.RawMe
 	}
 	q.Once = plan.Result
 	return append(all, plan.Changes...), nil
+}
+
+// isPlaceholder reports whether a value only fills a field that the answers have for every owner. Such a value changes
+// nothing, so that a program can send back what it has read. An empty sensitivity must not reset a tenant's, which
+// answers have under advanced.
+func isPlaceholder(owner, name string, raw json.RawMessage) bool {
+	switch name {
+	case "sensitivity":
+		return string(raw) == `""`
+	case "admins", "helpdesk":
+		return string(raw) == "null" && !strings.HasPrefix(owner, policy.TenantOwner)
+	case "aliases", "servers":
+		return string(raw) == "null" && (web.IsMailbox(owner) || group.IsOwner(owner))
+	}
+	return false
 }
 
 // ChangesAfter is changesAsked for an owner whom some other changes may yet have to add.
