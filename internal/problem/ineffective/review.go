@@ -61,6 +61,8 @@ type Saved interface {
 	ListOverridden(owner string, isWritten func(key string) bool) []string
 	// HasKey reports whether people have saved a key, with whatever value.
 	HasKey(owner, key string) bool
+	// IsCarried reports whether an owner is the old address of a renamed mailbox that has got its saved settings.
+	IsCarried(owner string) bool
 }
 
 // A Review makes the list for one policy. It is not for concurrent use.
@@ -152,6 +154,9 @@ func (r *Review) checkLevel(owner string) []Setting {
 		if ofPattern, _ := r.Policy.Own(source.Key); ofPattern == own {
 			return nil // the pattern has its own turn
 		}
+	}
+	if l.written == nil && r.Saved != nil && r.Saved.IsCarried(owner) {
+		return nil // these records stay only for older pods, and their copies have their own turn
 	}
 	owners := r.listLevelsOf(owner)
 	for _, name := range slices.Backward(owners[:len(owners)-1]) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -106,6 +107,20 @@ func TestSwitchedOnProtectionLeavesNothingOnTheList(t *testing.T) {
 	s.operator().want(200, `POST /protection {"on": true}`)
 	if got := s.listAdvised() + s.reloadWith("", ""); strings.Contains(got, "shadow") {
 		t.Errorf("with protection: %q", got)
+	}
+}
+
+func TestRenameLeavesAdviceOnlyForTheFile(t *testing.T) {
+	s := startProvidedSite(t, "mailboxes: {lee@school.test: {subject_mark: spam}}, ", "")
+	ops := s.operator()
+	const edit = `POST /mailboxes/tenant:school {"add": [{"address": %q, "addresses": [%s]}]}`
+	for _, old := range []string{"kim@school.test", "lee@school.test"} {
+		ops.want(200, fmt.Sprintf(edit, old, ""))
+		ops.want(200, "PATCH /settings/"+old+` {"thresholds": {"tag": 7}}`)
+		ops.want(200, fmt.Sprintf(edit, "new."+old, strconv.Quote(old)))
+	}
+	if got := s.listAdvised(); strings.Contains(got, "kim@") || !strings.Contains(got, "write them for new.lee@school.test") {
+		t.Errorf("the status says %q", got)
 	}
 }
 

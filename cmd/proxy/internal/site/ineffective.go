@@ -102,6 +102,10 @@ func (s savedKeys) HasKey(owner, key string) bool {
 	return value != nil
 }
 
+func (s savedKeys) IsCarried(owner string) bool {
+	return s.book.People().(interface{ IsCarried(string) bool }).IsCarried(owner)
+}
+
 // overriders tell for each key outside policy.Level whether people have saved another value than the file has.
 var overriders = []struct {
 	key     string
