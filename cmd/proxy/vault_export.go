@@ -26,7 +26,7 @@ type vaultExportCommand struct {
 	Key      string   `help:"File with the secret key for copies under seal_to." placeholder:"FILE"`
 	Unopened bool     `help:"Print the copies under seal_to as they are stored, as a tar archive. Their owner opens them with age."`
 	Shelf    string   `help:"What to export: copy (copies of delivered mail), held (quarantined mail) or waiting (the spool)." enum:"copy,held,waiting" default:"copy"`
-	Tenant   *string  `help:"Export all mail of this tenant, also of a deleted one. With --rcpt, export the mail of everybody who has had the address in this tenant, instead of the person who has it now." placeholder:"NAME"`
+	Tenant   *string  `help:"Export all mail of this tenant, also of a deleted one. The field X-Sluice-Mailbox says whose each message is. With --rcpt, export the mail of everybody who has had the address in this tenant, instead of the person who has it now." placeholder:"NAME"`
 	Holder   string   `help:"Which tenant is meant if several have had the name: present, or former for the one before it. Not with --rcpt." enum:",present,former" default:"" placeholder:"WHO"`
 	configFlags
 }
@@ -62,6 +62,7 @@ func (c *vaultExportCommand) Run(a *app) error {
 
 	r, err := site.Rehearse(a.ctx, conf, stores)
 	var mail *vaultaccess.Selection
+	var whose func(*vault.Card) string
 	switch {
 	case err != nil && len(c.Rcpt) == 0:
 		return fmt.Errorf("it is not known who has had the name %q: %w", tenant, err)
@@ -75,22 +76,33 @@ func (c *vaultExportCommand) Run(a *app) error {
 			return err
 		}
 		mail = vaultaccess.SelectTenant(v, r.Names, tenant, holder)
+		whose = func(card *vault.Card) string { return describeMailbox(r.Names, card) }
 		if err := vaultaccess.CheckName(a.ctx, tenant, holder, mail); err != nil {
 			return err
 		}
 	default:
 		mail = c.selectMailboxes(v, r.Names, c.findOwners(a, conf.Policy, r.Names), tenant, addresses)
 	}
-	return c.export(a, mail, tenant)
+	return c.export(a, mail, tenant, whose)
+}
+
+// describeMailbox says whose a message is, as its header may not: Bcc and mailing lists name no recipient.
+func describeMailbox(names tenure.Names, card *vault.Card) string {
+	mailbox, standing := tenure.Place(names, card.Mailbox, card.Filing())
+	if standing == tenure.Former {
+		return mailbox + " (former holder)"
+	}
+	return mailbox
 }
 
 // export prints the selected mail of the shelf, and says what it has left out.
-func (c *vaultExportCommand) export(a *app, mail *vaultaccess.Selection, tenant string) error {
-	write := mail.Shelves.Export
+func (c *vaultExportCommand) export(a *app, mail *vaultaccess.Selection, tenant string, whose func(*vault.Card) string) (err error) {
+	n, entries := 0, mail.Walk(a.ctx, vault.Shelf(c.Shelf))
 	if c.Unopened {
-		write = mail.Shelves.ExportUnopened
+		n, err = mail.Shelves.ExportUnopened(a.ctx, a.stdout, entries)
+	} else {
+		n, err = mail.Shelves.Export(a.ctx, a.stdout, entries, whose)
 	}
-	n, err := write(a.ctx, a.stdout, mail.Walk(a.ctx, vault.Shelf(c.Shelf)))
 	fmt.Fprintln(a.stderr, "Messages exported:", n)
 	switch {
 	case errors.Is(err, vault.ErrOtherKey):

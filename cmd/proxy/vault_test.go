@@ -64,7 +64,7 @@ tenants: [{name: clinic, domains: [y.test], seal_to: [`+owner.Recipient().String
 	wantCommand(t, export+"ann@y.test --unopened --key "+ownerFile, exitUsage, "", "takes neither --key")
 	whole := "vault export --config " + source.File
 	wantCommand(t, whole+" --tenant clinic --key "+ownerFile, exitDone, "copy of clinic", "exported: 1\n")
-	wantCommand(t, whole+" --tenant former", exitDone, "copy of former", "exported: 1\n")
+	wantCommand(t, whole+" --tenant former", exitDone, "\nX-Sluice-Mailbox: ann@y.test\nSubject: copy of former", "exported: 1\n")
 	wantCommand(t, whole+" --tenant clinik", exitFailed, "", `no tenant has had the name "clinik"`)
 	wantCommand(t, whole+" --tenant=", exitFailed, "", "name is empty")
 	wantCommand(t, whole, exitUsage, "", "name a mailbox with --rcpt")
@@ -111,6 +111,16 @@ tenants: [{name: clinic, domains: [y.test]}]
 	wantCommand(t, export+"ann@y.test", exitDone, "for lee@y.test", "exported: 2\n")
 	wantCommand(t, export+"ann@y.test --tenant clinic", exitDone, "for ann@y.test", "exported: 1\nLeft out: 1 under another address")
 	wantCommand(t, export+"left@y.test", exitDone, "for left@y.test", "to which left@y.test leads now.\nMessages exported: 1\n")
+
+	if _, out, _ := command(t, "", strings.Fields(export+"ann@y.test")...); strings.Contains(out, "X-Sluice-Mailbox") {
+		t.Errorf("a mailbox's export is %q", out)
+	}
+	whole := "vault export --config " + source.File + " --tenant clinic"
+	wantCommand(t, whole, exitDone, "\nX-Sluice-Mailbox: ann@y.test\nSubject: for lee@y.test", "exported: 3\n")
+	wantCommand(t, whole, exitDone, "\nX-Sluice-Mailbox: left@y.test\nSubject: for left@y.test", "exported: 3\n")
+	change("POST", "/mailboxes/tenant:clinic", `{"remove": ["ann@y.test"]}`)
+	change("POST", "/mailboxes/tenant:clinic", `{"add": [{"address": "ann@y.test"}]}`)
+	wantCommand(t, whole, exitDone, "\nX-Sluice-Mailbox: ann@y.test (former holder)\nSubject: for ann@y.test", "exported: 3\n")
 }
 
 func TestVaultCareAndEraseCommands(t *testing.T) {

@@ -9,22 +9,30 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 )
 
+// mailboxField says in an export whose a message is.
+const mailboxField = "X-Sluice-Mailbox"
+
+// untrustedField matches such a field in a line of a message's own header. Some readers end a line at a bare CR too.
+var untrustedField = regexp.MustCompile(`(?i)(^|\r)` + mailboxField + `[ \t]*:`)
+
 // Export writes entries as an mbox (RFC 4155) with the quoting of mboxrd, and returns their number. Entries that do
-// not open are left out, and the error at the end counts them by reason.
-func (v *Vault) Export(ctx context.Context, to io.Writer, entries iter.Seq2[Entry, error]) (int, error) {
+// not open are left out, and the error at the end counts them by reason. If whose is not nil, each message begins with
+// a field that has its result.
+func (v *Vault) Export(ctx context.Context, to io.Writer, entries iter.Seq2[Entry, error], whose func(*Card) string) (int, error) {
 	out := bufio.NewWriterSize(to, 64<<10)
 	messages, err := exportEach(entries, func(e Entry) error {
 		m, err := v.openVerified(ctx, e)
 		if err != nil {
 			return err
 		}
-		return writeMbox(out, &m.sealed.record.Card, m)
+		return writeMbox(out, &m.sealed.record.Card, m, whose)
 	})
 	return messages, errors.Join(err, out.Flush())
 }
@@ -68,7 +76,7 @@ func (v *Vault) openVerified(ctx context.Context, e Entry) (*message, error) {
 }
 
 // writeMbox writes one message, with LF for CRLF. Errors of out stay in it, and its last write returns them.
-func writeMbox(out *bufio.Writer, c *Card, message io.Reader) error {
+func writeMbox(out *bufio.Writer, c *Card, message io.Reader, whose func(*Card) string) error {
 	sender := strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) || unicode.IsControl(r) {
 			return '_'
@@ -76,11 +84,20 @@ func writeMbox(out *bufio.Writer, c *Card, message io.Reader) error {
 		return r
 	}, cmp.Or(c.Envelope.From, "MAILER-DAEMON"))
 	fmt.Fprintf(out, "From %s %s\n", sender, c.Received.UTC().Format(time.ANSIC))
+	if whose != nil {
+		fmt.Fprintf(out, "%s: %s\n", mailboxField, whose(c))
+	}
 	in := bufio.NewReaderSize(message, 64<<10)
-	for atStart := true; ; {
+	for atStart, inHeader := true, true; ; {
 		line, err := in.ReadSlice('\n')
 		if err == bufio.ErrBufferFull && bytes.HasSuffix(line, []byte("\r")) {
 			line, _ = line[:len(line)-1], in.UnreadByte() // its LF may come next
+		}
+		if atStart && (string(line) == "\r\n" || string(line) == "\n") {
+			inHeader = false
+		}
+		if inHeader && whose != nil { // so that a sender cannot have a message sorted into another mailbox
+			line = untrustedField.ReplaceAll(line, []byte("${1}X-Sluice-Untrusted-Mailbox:"))
 		}
 		if atStart && bytes.HasPrefix(bytes.TrimLeft(line, ">"), []byte("From ")) {
 			out.WriteByte('>')

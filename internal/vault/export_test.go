@@ -2,6 +2,7 @@ package vault
 
 import (
 	"archive/tar"
+	"bufio"
 	"bytes"
 	"io"
 	"strings"
@@ -35,16 +36,36 @@ func TestExport(t *testing.T) {
 			want += strings.Replace(separator, "info@partner.test", shown, 1) + "x\n\n"
 		}
 		var mbox strings.Builder
-		n, err := w.Export(w.ctx, &mbox, w.Walk(w.ctx, Query{Shelf: Copy, Scope: anns}))
+		n, err := w.Export(w.ctx, &mbox, w.Walk(w.ctx, Query{Shelf: Copy, Scope: anns}), nil)
 		w.wantError(err, ErrDamaged)
 		w.want("messages", n, 6)
 		w.want("mbox", strings.ReplaceAll(mbox.String(), long, "…"), strings.ReplaceAll(want, long, "…"))
 
 		w.a.Set(storetest.Down)
 		w.b.Set(storetest.Down)
-		_, err = w.Export(w.ctx, &mbox, w.Walk(w.ctx, Query{Shelf: Copy, Scope: anns}))
+		_, err = w.Export(w.ctx, &mbox, w.Walk(w.ctx, Query{Shelf: Copy, Scope: anns}), nil)
 		w.wantError(err, ErrTooFew)
 	})
+}
+
+func TestExportSaysWhoseAMessageIs(t *testing.T) {
+	const untrusted = "X-Sluice-Untrusted-Mailbox:"
+	long := "A: " + strings.Repeat("x", 64<<10-3) // its line end is read on its own, and is no empty line
+	for _, c := range [][2]string{
+		{"To: all@y.test\r\n\r\n", "To: all@y.test\n\n"},
+		{"X-Sluice-Mailbox: a\r\nx-sluice-MAILBOX\t:\r\n b\r\n", untrusted + " a\n" + untrusted + "\n b\n"},
+		{"A: a\nX-Sluice-Mailbox: a\rX-Sluice-Mailbox: b\r\n", "A: a\n" + untrusted + " a\r" + untrusted + " b\n"},
+		{long + "\r\nX-Sluice-Mailbox: a\r\n", long + "\n" + untrusted + " a\n"},
+		{"Subject: X-Sluice-Mailbox: a\r\n\r\nX-Sluice-Mailbox: b\r\n", "Subject: X-Sluice-Mailbox: a\n\nX-Sluice-Mailbox: b\n"},
+	} {
+		var mbox strings.Builder
+		out := bufio.NewWriter(&mbox)
+		err := writeMbox(out, &Card{Mailbox: "ann@y.test"}, strings.NewReader(c[0]), func(c *Card) string { return c.Mailbox })
+		out.Flush()
+		if _, got, _ := strings.Cut(mbox.String(), "\n"); err != nil || got != "X-Sluice-Mailbox: ann@y.test\n"+c[1]+"\n" {
+			t.Errorf("%q, %v", strings.ReplaceAll(got, long, "…"), err)
+		}
+	}
 }
 
 func TestExportUnopened(t *testing.T) {
