@@ -178,5 +178,5 @@ func (c *Pages) describeTenantsRemains(who *web.Person, t namedTenant) string {
 	}
 	lines = append(lines, "Other tenants keep what they got from this tenant, sent to it or share with it, with subjects and file names.")
 	lines = append(lines, c.describeRecordsExpiry(who)...)
-	return strings.Join(append(lines, "Settings, lists, the counts for billing and the entries under Changes stay.", remainsOutside), "\n")
+	return strings.Join(append(lines, remainsTraining, "Settings, lists, the counts for billing and the entries under Changes stay.", remainsOutside), "\n")
 }

@@ -61,6 +61,7 @@ func (e *Erasure) describeRemoved() string {
 
 const (
 	remainsWithoutKey = "A key is missing from vault.key, and mail that it has sealed is not erased. If the operator adds it again, erase once more."
+	remainsTraining   = "Training examples that the filter has made from this mail stay until newer ones replace them. They are hashes, with no readable text or address."
 	remainsOutside    = "The log, backups and a bucket with versioning keep their data for as long as their own rules say."
 )
 
@@ -78,6 +79,7 @@ func (c *Pages) describeRemains(who *web.Person) string {
 	return strings.Join(append(lines,
 		"Mail that was stored while the domain belonged to another tenant stays until it expires, unless an operator erases it as the former holder’s.",
 		"What this person has reported or reviewed as a member of staff expires by "+c.formatEnd(who, reported.Life)+". Reports lets you undo it.",
+		remainsTraining,
 		"The mailbox’s lists and settings stay until you remove them. Changes keeps its entries for 90 days after they end.",
 		remainsOutside,
 	), "\n")

@@ -88,6 +88,17 @@ func TestErasingATenantTakesWhatItsDomainsCameWith(t *testing.T) {
 	})
 }
 
+func TestErasingATenantNamesItsTrainingExamples(t *testing.T) {
+	inSchool(t, func(l *life, _ *customer) {
+		for _, request := range []string{"GET /vault/tenants/x", "DELETE /vault/tenants/x"} {
+			var answer struct{ Remains string }
+			if l.must(operatorToken, request, &answer); !strings.Contains(answer.Remains, "training examples") {
+				l.t.Errorf("%s says that this remains: %s", request, answer.Remains)
+			}
+		}
+	})
+}
+
 func TestErasingATenantWhoseRouteIsLeft(t *testing.T) {
 	inSchool(t, func(l *life, x *customer) {
 		l.give(vault.Copy, "ann@a.test", "the tenant's")
