@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"regexp"
@@ -13,6 +14,7 @@ import (
 
 	"sluice/console/internal/signin"
 	"sluice/console/internal/web"
+	"sluice/settings"
 	"sluice/store/seal"
 )
 
@@ -118,6 +120,48 @@ func TestLinksThatWereNotSent(t *testing.T) {
 	w.Deliver = working
 	if sent := ask(5); sent != 3 {
 		t.Errorf("%d links after it", sent)
+	}
+}
+
+func TestLinksGoToAHundredOutsideAddressesOfATenant(t *testing.T) {
+	w := newWorld(t)
+	w.Operators = func() []string { return []string{"ops@abroad.test"} }
+	w.setSite(relayingSite{w.Site})
+	appoint := func(tenant, address string) {
+		change := settings.Change{Owner: "tenant:" + tenant, Kind: settings.Helpdesk, Name: address, Value: "yes"}
+		if err := w.book.Put(t.Context(), "it", change); err != nil {
+			t.Fatal(err)
+		}
+	}
+	pages := map[string]bool{}
+	getsLink := func(address string) bool {
+		pages[strings.ReplaceAll(text(w.stranger().press("/login", "address", address)), address, "")] = true
+		return w.mailed(address) != ""
+	}
+	for _, address := range []string{"ops@abroad.test", "both@abroad.test", "ann@school.test"} {
+		appoint("clinic", address)
+	}
+	appoint("school", "both@abroad.test")
+	appoint("school", "other@abroad.test")
+	for i := range 700 { // more than a pod sends in a minute
+		address := fmt.Sprintf("p%d@abroad.test", i)
+		if appoint("clinic", address); getsLink(address) != (i < 100) {
+			t.Fatalf("address %d: sent %t", i+1, i >= 100)
+		}
+	}
+	for _, address := range []string{"p0@abroad.test", "ops@abroad.test", "both@abroad.test", "other@abroad.test", "ann@school.test"} {
+		if !getsLink(address) {
+			t.Errorf("%s is locked out", address)
+		}
+	}
+	if len(pages) != 1 {
+		t.Error("the page shows who got a link")
+	}
+	if w.pass(signin.LinkWindow - time.Minute); getsLink("p100@abroad.test") {
+		t.Error("a further address within the hour")
+	}
+	if w.pass(time.Minute); !getsLink("p100@abroad.test") {
+		t.Error("no further address after an hour")
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -26,6 +27,9 @@ const (
 	// asks a server. The window is short, so that nobody stays locked out for long after an outage.
 	maxAttempts   = 10
 	attemptWindow = 15 * time.Minute
+	// maxOutside is the number of a tenant's outside addresses for which links are tried in LinkWindow: 100. Its admins
+	// can name anybody as staff, and could otherwise have any number of strangers written to.
+	maxOutside = 100
 	// maxRemembered is the number of addresses for which links are counted: 100,000, in about 20
 	// MB. If more addresses request links within an hour, some may get a fourth one.
 	maxRemembered = 100_000
@@ -46,6 +50,9 @@ type links struct {
 	recent  *simplelru.LRU[[32]byte, allowance]
 	minute  time.Time // when the current minute began
 	started int       // links tried in it
+	// outside has, by tenant, when a link was last tried for each outside address. A link adds one entry at most, so
+	// maxPerMinute bounds its size.
+	outside map[string]map[[32]byte]time.Time
 }
 
 // An allowance has the times of one address's links, the oldest first.
@@ -59,24 +66,55 @@ func newLinks() *links {
 	if err != nil {
 		panic(err) // only for a size below 1
 	}
-	return &links{sending: make(chan struct{}, maxSending), recent: recent}
+	return &links{sending: make(chan struct{}, maxSending), recent: recent, outside: map[string]map[[32]byte]time.Time{}}
 }
 
-// may reports whether another link may be sent to an address. If so, it counts that link.
-func (l *links) may(address [32]byte, now time.Time) bool {
+// may reports whether another link may be sent to an address. If so, it counts that link. tenants has those
+// that have named an outside address as staff, and is empty if their limit does not apply.
+func (l *links) may(address [32]byte, tenants []string, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a, _ := l.recent.Get(address)
 	a.tried, a.sent = dropOlder(a.tried, now.Add(-attemptWindow)), dropOlder(a.sent, now.Add(-LinkWindow))
 	if now.Sub(l.minute) >= time.Minute {
 		l.minute, l.started = now, 0
+		l.forgetOutside(now.Add(-LinkWindow))
 	}
 	if len(a.sent) >= maxLinks || len(a.tried) >= maxAttempts || l.started >= maxPerMinute {
+		return false
+	}
+	if len(tenants) > 0 && !l.countOutside(address, tenants, now) {
 		return false
 	}
 	l.started++
 	l.recent.Add(address, allowance{append(a.tried, now), append(a.sent, now)})
 	return true
+}
+
+// countOutside counts an address for the first of its tenants that has room, and reports whether there is one. So a
+// tenant at its limit cannot lock out another's staff by naming them too.
+func (l *links) countOutside(address [32]byte, tenants []string, now time.Time) bool {
+	for _, tenant := range tenants {
+		if l.outside[tenant] == nil {
+			l.outside[tenant] = map[[32]byte]time.Time{}
+		}
+		tried := l.outside[tenant]
+		if _, isCounted := tried[address]; isCounted || len(tried) < maxOutside {
+			tried[address] = now
+			return true
+		}
+	}
+	return false
+}
+
+// forgetOutside drops the outside addresses that were last tried at limit or before.
+func (l *links) forgetOutside(limit time.Time) {
+	for tenant, tried := range l.outside {
+		maps.DeleteFunc(tried, func(_ [32]byte, at time.Time) bool { return !at.After(limit) })
+		if len(tried) == 0 {
+			delete(l.outside, tenant)
+		}
+	}
 }
 
 // giveBack notes that the link which may has counted at a time was not sent.
@@ -154,10 +192,17 @@ func (c *Pages) sendLink(q *web.Call) (any, error) {
 
 // mailLink sends a link, if the address may have one now.
 func (c *Pages) mailLink(address, wanted string, l *language.Language) {
+	var tenants []string
 	_, ours := c.setup.TenantOf(address)
+	// At a foreign domain only staff get a link, or anybody could make us write to anybody. Staff of all tenants are
+	// named in the file, so no tenant's limit applies to them.
+	if who := c.rights.PersonAt(address); !ours && !who.SeesAll() {
+		if tenants = slices.Sorted(maps.Keys(who.Tenants)); len(tenants) == 0 {
+			return
+		}
+	}
 	key, now := c.sessions.Keys().Hash(web.SignInPurpose, address), c.setup.Now()
-	// At a foreign domain only staff get a link, or anybody could make us write to anybody.
-	if !ours && c.rights.PersonAt(address).Highest() <= web.User || !c.links.may(key, now) {
+	if !c.links.may(key, tenants, now) {
 		return
 	}
 	if !c.deliverLink(address, wanted, l) {
