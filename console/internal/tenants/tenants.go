@@ -28,6 +28,7 @@ type tenantRow struct {
 // A tenantPage is one tenant. Its page asks whether to delete it.
 type tenantPage struct {
 	tenantRow
+	provision.Result
 	Wrong *web.Failure `json:"-"`
 }
 
@@ -62,10 +63,7 @@ func (c *Pages) putTenant(q *web.Call) (any, error) {
 		return nil, err
 	}
 	c.gate.WarnOfIneffective(q, policy.TenantOwner+q.PathValue("name"))
-	return struct {
-		tenantRow
-		provision.Result
-	}{c.rowOf(c.setup.Tenant(q.PathValue("name"))), q.Once}, nil
+	return &tenantPage{tenantRow: c.rowOf(c.setup.Tenant(q.PathValue("name"))), Result: q.Once}, nil
 }
 
 // provision saves a tenant with its settings, all or nothing.
@@ -140,6 +138,7 @@ func (c *Pages) deleteTenant(q *web.Call) (any, error) {
 		page.Wrong = c.log.FailureOf(err)
 		return page, err
 	case q.JSON:
+		page.Result = q.Once
 		return page, nil
 	}
 	return web.Redirect(web.TenantsPath + "?deleted=" + url.QueryEscape(page.Name)), nil
