@@ -25,6 +25,8 @@ func (s *fakeSite) Installation() backend.Installation {
 
 func (*fakeSite) TestDomains(context.Context, backend.DomainTest) []string { return nil }
 
+func (*fakeSite) FindUnknown(context.Context, []string) ([]string, int) { return nil, 0 }
+
 func (*fakeSite) TestRecipients(_ context.Context, domain string) backend.Check {
 	return backend.Check{OK: true, Text: "<b>" + domain}
 }

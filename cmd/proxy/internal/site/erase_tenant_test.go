@@ -92,7 +92,7 @@ func TestErasingATenantNamesItsTrainingExamples(t *testing.T) {
 	inSchool(t, func(l *life, _ *customer) {
 		for _, request := range []string{"GET /vault/tenants/x", "DELETE /vault/tenants/x"} {
 			var answer struct{ Remains string }
-			if l.must(operatorToken, request, &answer); !strings.Contains(answer.Remains, "training examples") {
+			if l.must(operatorToken, request, &answer); !strings.Contains(answer.Remains, "Training examples") {
 				l.t.Errorf("%s says that this remains: %s", request, answer.Remains)
 			}
 		}
