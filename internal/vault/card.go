@@ -100,6 +100,8 @@ type Envelope struct {
 	ORcpt      string `json:"orcpt,omitempty"`
 	// Given is the recipient as the sender named it, if that is an alias of To.
 	Given string `json:"given,omitempty"`
+	// IsAlias is true if To was an alias, which the server follows itself. Versions up to 0.10.0 did not note it.
+	IsAlias bool `json:"is_alias,omitempty"`
 	// Counted is true if the message came by BDAT, so that it may contain bare CR and LF.
 	Counted bool `json:"counted,omitempty"`
 }

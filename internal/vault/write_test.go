@@ -38,7 +38,7 @@ func TestMessagesOfAnySizeComeBack(t *testing.T) {
 // fullCard has a value in each field.
 var fullCard = Card{
 	Tenant: "school", Mailbox: ann, Route: "exchange", Tracking: "4F4HGT0NQ0Y68.1",
-	Envelope: Envelope{"info@partner.test", "Ann+x@school.test", "8BITMIME", true, true, "HDRS", "id+2B1", "FAILURE", "rfc822;ann@school.test", "", true},
+	Envelope: Envelope{"info@partner.test", "Ann+x@school.test", "8BITMIME", true, true, "HDRS", "id+2B1", "FAILURE", "rfc822;ann@school.test", "", false, true},
 	Client:   Client{netip.MustParseAddrPort("192.0.2.1:4000"), netip.MustParseAddrPort("[2001:db8::1]:25"), "mx.partner.test", true, "helo.test", "ESMTP", "1.3"},
 	Received: time.Date(1999, 12, 31, 23, 59, 59, 0, time.UTC), Size: int64(len(letter("lighthouse"))),
 	From: "info@partner.test", Name: "Jörg <Partner>", Author: "info@partner.test", Proof: "proven", Subject: "lighthouse", MessageID: "<1@partner.test>",

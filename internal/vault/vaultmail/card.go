@@ -45,6 +45,7 @@ func cardsOf(p *stream.Parcel, to []wire.Rcpt, counted bool) []vault.Card {
 		c, a := &cards[i], p.Addressee(to[i].To)
 		c.Mailbox, c.Route = personOf(p.Policy, a.Given), routeName(p, to[i].To)
 		c.Envelope.To, c.Envelope.Notify, c.Envelope.ORcpt = string(to[i].To.Bytes()), to[i].Notify, to[i].ORcpt
+		c.Envelope.IsAlias = isAlias(p.Policy, to[i].To)
 		if !a.Given.Same(to[i].To) {
 			c.Envelope.Given = string(a.Given.Bytes())
 		}
@@ -105,6 +106,14 @@ func mailboxOf(p wire.Path) policy.Mailbox {
 // personOf returns the mailbox under which a recipient's mail is filed, in the form that the console uses.
 func personOf(p *policy.Snapshot, to wire.Path) string {
 	return string(p.Person(policy.Mailbox{Local: mailaddr.Lower(to.Local()), Domain: to.Domain()}).AppendAddress(nil))
+}
+
+// isAlias reports whether a recipient is an alias, with its detail or without.
+func isAlias(p *policy.Snapshot, to wire.Path) bool {
+	name, _, _ := strings.Cut(to.Local(), "+")
+	_, withDetail := p.Alias(mailboxOf(to))
+	_, without := p.Alias(policy.Mailbox{Local: name, Domain: to.Domain()})
+	return withDetail || without
 }
 
 // isProved reports whether SPF or DKIM has proved the domain of a reverse-path, or a domain above it.

@@ -102,6 +102,29 @@ func (guesser) CheckSender(_ context.Context, _ *filter.Session, _ *filter.Envel
 }
 
 // The history has the points that have counted, and both must give the same reason.
+func TestMailOfARemovedAliasGoesToItsMailbox(t *testing.T) {
+	t.Parallel()
+	withAlias := func(s *policy.Settings) {
+		s.Tenants = []policy.Tenant{{Name: "school", Domains: []string{"y.test", "z.test"}, Aliases: map[string]string{"ann@z.test": "ann@y.test"}}}
+	}
+	for _, to := range []string{"Ann@z.test", "ann+shop@z.test"} {
+		r := startRig(t, options{})
+		r.changePolicy(withAlias)
+		setup := *r.setup.Load()
+		setup.ServerAliases = setup.Policy
+		r.setup.Store(&setup)
+		r.send("250 ", letter("offer", 0), to)
+		card := r.await(vault.Held, "ann@y.test")[0].Card
+		r.changePolicy(func(s *policy.Settings) {
+			withAlias(s)
+			s.Tenants[0].Aliases = nil
+		})
+		if got := (Names{Policy: r.Policy()}).RecipientOf(&card); got != "ann@y.test" {
+			t.Errorf("mail for %s goes to %s", to, got)
+		}
+	}
+}
+
 func TestCardHasThePointsThatCounted(t *testing.T) {
 	t.Parallel()
 	r := startRig(t, options{engine: filter.Entry{Module: guesser{}}})

@@ -76,8 +76,8 @@ func (n Names) RecipientOf(c *vault.Card) string {
 }
 
 // isParted reports whether an entry's recipient was joined to its mailbox, and is now a mailbox of its own with the same
-// holder and tenant. Only joined and further addresses have mail filed in another domain, and the list notes what
-// becomes of the latter.
+// holder and tenant. Mail is also filed in another domain for aliases, which the card notes, and for further addresses,
+// which the list notes.
 func (n Names) isParted(to wire.Path, person string, c *vault.Card) bool {
 	m, _ := policy.ParseMailbox(person)
 	name, _, _ := strings.Cut(mailaddr.Lower(to.Local()), "+")
@@ -87,7 +87,7 @@ func (n Names) isParted(to wire.Path, person string, c *vault.Card) bool {
 		return false
 	}
 	t := n.TenureOf(person)
-	return !t.IsFurther && t.Since <= c.Received.UnixMicro() && t.IsTenants(c.Filing())
+	return !c.Envelope.IsAlias && !t.IsFurther && t.Since <= c.Received.UnixMicro() && t.IsTenants(c.Filing())
 }
 
 // belongs reports whether an entry is delivered without the word of an admin: no other person or tenant has its address.
