@@ -16,7 +16,7 @@ import (
 // Put refuses, it returns nothing.
 func (p people) ForeseeJoins(changes []Change) []routing.Join {
 	before := p.inForce.Load()
-	if before == nil || !before.HasAliasDomains() || !slices.ContainsFunc(changes, mayJoin) {
+	if before == nil || !slices.ContainsFunc(changes, func(c Change) bool { return mayJoin(before, c) }) {
 		return nil
 	}
 	all, err := p.compared(changes)
@@ -26,9 +26,16 @@ func (p people) ForeseeJoins(changes []Change) []routing.Join {
 	all = slices.Concat(p.clearBelow(all, true))
 	all = slices.DeleteFunc(all, func(c checked) bool { return c.needless || c.kind == deedKind })
 	slices.SortFunc(all, checked.compare)
+	planned := plannedPeople{people: p, changes: all, appointed: map[string]bool{}}
 	var named []string
+	var apart []routing.Join
 	for _, c := range all {
+		if c.kind.is(role) && c.Value != "" {
+			planned.appointed[c.Name] = true
+		}
 		switch _, whose, _ := normalOwner(c.Owner); {
+		case c.kind.number == aliasOfNumber && c.Value != "":
+			apart = append(apart, p.listRemoved(before, c.Owner, c.Value)...)
 		case c.kind.is(role), c.kind.number == aliasNumber:
 			named = append(named, c.Name)
 		case whose == mailboxes && c.kind.appliesTo(whose):
@@ -36,19 +43,29 @@ func (p people) ForeseeJoins(changes []Change) []routing.Join {
 		}
 	}
 	if len(named) == 0 {
-		return nil
+		return apart
 	}
 	after, err := p.tryChanges(all)
 	if err != nil {
 		return nil
 	}
-	return plannedPeople{people: p, changes: all}.compareJoins(before, after, named)
+	return append(planned.compareJoins(before, after, named), apart...)
 }
 
 // mayJoin reports whether a change is of a kind on which joining can depend.
-func mayJoin(c Change) bool {
+func mayJoin(in *policy.Snapshot, c Change) bool {
 	k := kindOf(c.Kind)
-	return k.is(applies) && !k.is(joined)
+	return c.Kind == routing.AliasOf || in.HasAliasDomains() && k.is(applies) && !k.is(joined)
+}
+
+// listRemoved returns the mailboxes of a domain that were removed from the list, and so are not joined to main, sorted.
+func (p people) listRemoved(in *policy.Snapshot, domain, main string) (all []routing.Join) {
+	for _, address := range slices.Sorted(maps.Keys(p.recordsWithin([]string{domain}))) {
+		if m := parseMailbox(address); p.StaysApart(in.TenantOf(domain), m) && in.Person(m) == m {
+			all = append(all, routing.Join{Step: routing.StaysApart, Address: address, Mailbox: string(policy.Mailbox{Local: m.Local, Domain: main}.AppendAddress(nil))})
+		}
+	}
+	return all
 }
 
 // ForeseeListJoins is ForeseeJoins for a change of a list of mailboxes.
@@ -69,8 +86,9 @@ func (p people) ForeseeListJoins(plan *lists.Plan) []routing.Join {
 // plannedPeople answer what Policy.Joins asks as if some changes, or the effects of a plan, were saved.
 type plannedPeople struct {
 	people
-	changes []checked // sorted
-	effects map[policy.Mailbox]lists.Effect
+	changes   []checked       // sorted
+	appointed map[string]bool // the addresses to which they give a role
+	effects   map[policy.Mailbox]lists.Effect
 }
 
 // compareJoins returns what happens to the addresses whose joining can depend on the named ones, sorted.
@@ -101,9 +119,11 @@ func (p plannedPeople) compareJoins(before, after *policy.Snapshot, named []stri
 			all = append(all, routing.Join{Step: step, Address: address, Mailbox: string(mailbox.AppendAddress(nil))})
 		}
 		switch was, is := before.Person(m), after.Person(m); {
-		case isJoined && !wasJoined && is != was:
+		case isJoined && !wasJoined && was == m:
 			add(routing.Joins, is)
-		case wasJoined && is == m:
+		case isJoined && !wasJoined && is != was:
+			add(routing.Moves, is)
+		case wasJoined && is == m && after.Person(was) != m: // otherwise it is the mailbox's new name
 			add(routing.Parts, was)
 		case p.removesMailbox(m):
 			add(routing.StaysApart, policy.Mailbox{Local: m.Local, Domain: after.MainDomain(m.Domain)})
@@ -114,12 +134,11 @@ func (p plannedPeople) compareJoins(before, after *policy.Snapshot, named []stri
 
 func (p plannedPeople) HasRole(m policy.Mailbox) bool {
 	address := string(m.AppendAddress(nil))
-	gives := func(c checked) bool { return c.kind.is(role) && c.Name == address && c.Value != "" }
 	stays := func(c checked) bool {
 		_, isChanged := slices.BinarySearchFunc(p.changes, c, checked.compare)
 		return !isChanged
 	}
-	return slices.ContainsFunc(p.changes, gives) || slices.ContainsFunc(p.listRoles(address), stays)
+	return p.appointed[address] || slices.ContainsFunc(p.listRoles(address), stays)
 }
 
 func (p plannedPeople) HasMailboxes() bool { return len(p.effects) > 0 || p.people.HasMailboxes() }

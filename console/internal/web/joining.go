@@ -21,6 +21,7 @@ type joinForeseer interface {
 type joinQuestion struct {
 	Sentences []string
 	Seen      string // tells the next request that these sentences were shown
+	IsImport  bool   // only then may the form be large
 }
 
 // seenJoinsField has joinQuestion.Seen.
@@ -52,12 +53,12 @@ func (c *Gate) checkJoins(q *Call, changes []settings.Change, list *ListEdit) (w
 	if more := len(joins) - mostLosses; more > 0 {
 		warnings = append(warnings, fmt.Sprintf("Further addresses at alias domains that this concerns: %d.", more))
 	}
-	if q.JSON || !slices.ContainsFunc(joins, func(j routing.Join) bool { return j.Step != routing.StaysApart }) {
+	if q.JSON || len(joins) == 0 {
 		return warnings, nil
 	}
 	if seen := fmt.Sprint(crc32.ChecksumIEEE(fmt.Append(nil, joins))); q.Form(seenJoinsField) != seen {
 		q.PostForm.Del(seenJoinsField)
-		q.question = &joinQuestion{warnings, seen}
+		q.question = &joinQuestion{warnings, seen, IsImport(q.Request)}
 		return nil, errJoinsUnseen
 	}
 	return nil, nil

@@ -12,8 +12,9 @@ type Step int
 
 const (
 	Joins      Step = iota // nothing keeps the address apart any more
+	Moves                  // the same for an address that has led to another mailbox, which keeps the earlier mail
 	Parts                  // it becomes a mailbox of its own
-	StaysApart             // it is a mailbox that leaves the list
+	StaysApart             // it is a mailbox that leaves the list, or has left it
 )
 
 // String describes j in words that are true both before the change and after it.
@@ -22,10 +23,13 @@ func (j Join) String() string {
 	case Joins:
 		return "This joins " + j.Address + " to " + j.Mailbox + ", as nothing else keeps it apart. Whoever has " + j.Mailbox +
 			" can then read its quarantine, its copies and its history."
+	case Moves:
+		return "This joins " + j.Address + " to " + j.Mailbox + ", as it leads nowhere else any more. Whoever has " + j.Mailbox +
+			" can then read its new mail."
 	case Parts:
 		return "This parts " + j.Address + " from " + j.Mailbox + ". It then has its own quarantine, digest and sign-in, and the lists and settings of " +
 			j.Mailbox + " no longer count for it."
 	}
-	return "Once it is removed, " + j.Address + " stays apart from " + j.Mailbox + ", and “Only listed mailboxes” rejects its mail. " +
+	return "As a removed mailbox, " + j.Address + " stays apart from " + j.Mailbox + ". If only listed mailboxes are accepted, its mail is rejected. " +
 		"If both are the same person’s, list it as an additional address of " + j.Mailbox + "."
 }

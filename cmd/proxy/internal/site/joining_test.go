@@ -1,8 +1,12 @@
 package site
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"html"
+	"mime/multipart"
+	"net/http/httptest"
 	"net/url"
 	"regexp"
 	"strings"
@@ -89,10 +93,11 @@ func TestChangesNameTheAddressesThatTheyJoinOrPart(t *testing.T) {
 		{role, `PATCH /settings/tenant:x {"helpdesk": [], "aliases": {"kim@b.test": "ann@a.test"}}`, "", "ann@a.test"},
 		{threshold, `PATCH /settings/kim@b.test {"thresholds": null}`, joins, kim},
 		{threshold, `PATCH /settings/kim@b.test {"thresholds": null, "subject_mark": "x"}`, "", kim2},
-		{`PATCH /settings/tenant:x {"aliases": {"kim@b.test": "ann@a.test"}}`, `PATCH /settings/tenant:x {"aliases": null}`, joins, kim},
+		{`PATCH /settings/tenant:x {"aliases": {"kim@b.test": "ann@a.test"}}`, `PATCH /settings/tenant:x {"aliases": null}`, "can then read its new mail", kim},
 		{`PATCH /settings/tenant:x {"aliases": {"desk@a.test": "kim@b.test"}}`, `PATCH /settings/tenant:x {"helpdesk": ["desk@a.test"]}`, parts, kim2},
 		{"", list + `{"add": ["kim@b.test"]}`, parts, kim2},
 		{"", list + `{"add": ["kim@a.test"]}`, "", kim},
+		{list + `{"add": ["kim@a.test"]}`, list + `{"add": [{"address": "kim@b.test", "addresses": ["kim@a.test"]}]}`, "", kim2},
 		{list + `{"add": ["kim@b.test"]}`, list + `{"remove": ["kim@b.test"]}`, "kim@b.test stays apart from kim@a.test", kim2},
 		{list + `{"add": [{"address": "ann@a.test", "addresses": ["kim@b.test"]}]}`, list + `{"add": ["ann@a.test"]}`, joins, kim},
 		{list + `{"add": [{"address": "kim@a.test", "addresses": ["kim@b.test"]}]}`, list + `{"add": ["kim@a.test"]}`, "", kim},
@@ -113,8 +118,12 @@ func TestChangesNameTheAddressesThatTheyJoinOrPart(t *testing.T) {
 
 // readHiddenFields returns what the button of the page that asks about joined addresses sends.
 func readHiddenFields(page string) url.Values {
-	fields := url.Values{}
 	_, form, _ := strings.Cut(page, "Nothing is saved yet")
+	return readFields(form)
+}
+
+func readFields(form string) url.Values {
+	fields := url.Values{}
 	for _, m := range regexp.MustCompile(`name="([^"]*)" value="([^"]*)"`).FindAllStringSubmatch(form, -1) {
 		fields.Add(m[1], m[2])
 	}
@@ -178,6 +187,50 @@ func TestRemovedMailboxIsRejected(t *testing.T) {
 	})
 }
 
+func TestMailboxesRemovedBeforeTheAliasAreNamed(t *testing.T) {
+	withTwoAddresses(t, func(l *life, it string) {
+		l.must(it, "POST "+listOfX+` {"add": ["kim@a.test", "kim@b.test", "ann@b.test"]}`, nil)
+		l.must(it, "POST "+listOfX+` {"remove": ["kim@b.test"]}`, nil)
+		if got := l.warningsOf(it, joinDomains); !strings.Contains(got, "kim@b.test stays apart from kim@a.test") || strings.Contains(got, "ann@") {
+			t.Errorf("the warnings are %q", got)
+		}
+	})
+}
+
+// Only a multipart form may be as large as an import.
+func TestQuestionAboutAnImportIsAnImport(t *testing.T) {
+	withTwoAddresses(t, func(l *life, it string) {
+		l.must(it, joinDomains, nil)
+		fields := url.Values{"preview": {"yes"}, "text": {"kim@b.test"}}
+		_, preview, _ := strings.Cut(l.upload(it, listOfX+"?import", fields), `class="add import"`)
+		fields = readFields(preview)
+		fields.Set("text", "kim@b.test")
+		fields.Set("do", "confirm")
+		page := l.upload(it, listOfX+"?import", fields)
+		if _, form, _ := strings.Cut(page, "Nothing is saved yet"); !strings.Contains(form, `enctype="multipart/form-data"`) {
+			t.Fatalf("the question is:\n%s", page)
+		}
+		if page = l.upload(it, listOfX+"?import", readHiddenFields(page)); l.anyPod().Mailbox(kim2) != kim2 {
+			t.Errorf("the answer has saved nothing:\n%s", page)
+		}
+	})
+}
+
+// upload is browse for a multipart form.
+func (l *life) upload(cookie, path string, fields url.Values) string {
+	var body bytes.Buffer
+	form := multipart.NewWriter(&body)
+	for name := range fields {
+		_ = form.WriteField(name, fields.Get(name)) // a buffer takes all
+	}
+	form.Close()
+	r, out := httptest.NewRequest("POST", path, &body), httptest.NewRecorder()
+	r.Header.Set("Content-Type", form.FormDataContentType())
+	r.Header.Set("Cookie", cookie)
+	l.anyPod().console.ServeHTTP(out, r)
+	return html.UnescapeString(out.Body.String())
+}
+
 func TestAliasDomainsListsClaimNothing(t *testing.T) {
 	withTwoAddresses(t, func(l *life, it string) {
 		l.must(it, joinDomains, nil)
@@ -232,11 +285,11 @@ func TestPreviewNamesUnknownMainAddresses(t *testing.T) {
 			l.give(vault.Held, fmt.Sprint("sales", i, "@b.test"), fmt.Sprint("order", i))
 		}
 		for range 2 {
-			if got := l.warningsOf(it, preview); !strings.Contains(got, "sales2@a.test.") || !strings.Contains(got, "not checked: 3.") {
+			if got := l.warningsOf(it, preview); !strings.Contains(got, "sales1@a.test.") || !strings.Contains(got, "not checked: 4.") {
 				t.Errorf("with many: %q", got)
 			}
 		}
-		if refusals != maxRefusals {
+		if refusals != maxRefusals-1 { // a new domain can still be tested
 			t.Errorf("the server has refused %d probes", refusals)
 		}
 	})

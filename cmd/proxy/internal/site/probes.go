@@ -43,6 +43,7 @@ type probe struct {
 	server, domain string
 	local          string        // "": the postmaster
 	route          *policy.Route // it has no other server
+	spares         int           // how many of maxRefusals it leaves for other tests
 }
 
 func (p probe) recipient() policy.Mailbox {
@@ -154,7 +155,7 @@ func (s *Site) askSparingly(ctx context.Context, series *inquiry.Series, p probe
 			return old.Reply, ""
 		}
 	}
-	if countRefusals(recent) >= maxRefusals {
+	if countRefusals(recent)+p.spares >= maxRefusals {
 		return r, whyRefusals
 	}
 	isOpen := series.IsOpenFor(p.route)

@@ -35,7 +35,9 @@ func (s *Site) FindUnknown(ctx context.Context, addresses []string) (unknown []s
 			continue
 		}
 		asked++
-		switch r, whyNot := s.askSparingly(ctx, &series, makeProbe(route, m), began); {
+		p := makeProbe(route, m)
+		p.spares = 1 // for the test of a new domain, which may be another tenant's
+		switch r, whyNot := s.askSparingly(ctx, &series, p, began); {
 		case whyNot == "" && r.Class() == 2:
 		case whyNot == "" && bounce.IsNoMailbox(r, bounce.AtRCPT):
 			unknown = append(unknown, address)
