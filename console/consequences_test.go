@@ -37,6 +37,7 @@ func TestStaffByTheListOfMailboxesAreNamed(t *testing.T) {
 	if !strings.Contains(page, "list of mailboxes: lou@outlet.test, pat@shop.test") || !strings.Contains(page, "list of mailboxes: sam@shop.test") {
 		t.Errorf("the page Staff has %q", findAll(`(Also, [^<]*)`, page))
 	}
+	ops.want(200, "PUT /tenants/shop "+ops.want(200, `PUT /tenants/shop {"admins": ["it@shop.test"]}`, `"warnings"`))
 	ops.want(200, "GET /tenants/shop", `"admins":["it@shop.test"]`)
 	for _, request := range []string{`PUT /tenants/shop {"subject_mark": "[x]"}`, `PATCH /settings/tenant:school {"admins": []}`} {
 		if got := ops.readWarnings(request); got != "" {

@@ -73,6 +73,6 @@ func describeRemoval(domain string, addresses int, selectors []string) string {
 	if len(selectors) > 0 {
 		text += "its DKIM keys (" + strings.Join(selectors, ", ") + "), "
 	}
-	return text + "all allow and block lists, settings and aliases of the domain and its mailboxes, and the roles of its addresses. " +
-		"Adding the domain again brings none of this back."
+	return text + "all allow and block lists, settings and aliases of the domain and its mailboxes, the aliases that led there, " +
+		"and the roles of its addresses. Adding the domain again brings back only what the configuration file has."
 }

@@ -59,6 +59,7 @@ func (c *Pages) putTenant(q *web.Call) (any, error) {
 	}
 	delete(in, "name")
 	delete(in, "provisioned")
+	delete(in, "warnings") // of an earlier answer that is sent back
 	if err := c.provision(q, q.PathValue("name"), in); err != nil {
 		return nil, err
 	}
