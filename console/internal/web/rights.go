@@ -218,9 +218,13 @@ func (c *Rights) ReachOf(p *Person) (owners []string) {
 }
 
 // FindOutcome returns the outcome of a message that the visitor may see. If it has recipients in the scope, it has
-// only those, so that a button does nothing for others.
+// only those, so that a button does nothing for others. A program's scope narrows only the rows of a list.
 func (c *Rights) FindOutcome(q *Call, id string) (*tracking.Outcome, error) {
-	for _, scope := range slices.Compact([]string{q.Scope, ""}) {
+	scopes := []string{""}
+	if q.Scope != "" && !q.JSON {
+		scopes = []string{q.Scope, ""}
+	}
+	for _, scope := range scopes {
 		switch o, pods := c.conf.Mail.Get(q.Context(), id, c.OwnersIn(q.Who, scope)...); {
 		case o != nil:
 			return o, nil
