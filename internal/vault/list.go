@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"sluice/internal/mail/dnsname"
 	"sluice/internal/mail/fieldtext"
-	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/casefold"
 )
 
@@ -350,8 +350,14 @@ func (c *Card) IsSentTo(word string) bool {
 	if !strings.Contains(word, "@") {
 		return false
 	}
-	word = mailaddr.Fold(word)
-	return word != mailaddr.Fold(c.Mailbox) && (word == mailaddr.Fold(c.Envelope.To) || word == mailaddr.Fold(c.Envelope.Given))
+	word = foldAddress(word)
+	return word != foldAddress(c.Mailbox) && (word == foldAddress(c.Envelope.To) || word == foldAddress(c.Envelope.Given))
+}
+
+// foldAddress returns an address in a form for comparing. Package mailaddr would bring policy into the vault.
+func foldAddress(address string) string {
+	domain := strings.LastIndexByte(address, '@') + 1
+	return casefold.String(address[:domain]) + dnsname.Fold(address[domain:])
 }
 
 // HasMessageID reports whether the message has this id, which is without angle brackets.
