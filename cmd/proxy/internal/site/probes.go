@@ -221,17 +221,26 @@ func (s *Site) planProbes(ctx context.Context, t backend.DomainTest) (byServer m
 			for _, server := range t.Servers {
 				add(server, routeToTyped(ctx, route, s.fileRoute(state, domain), server, t.Inside))
 			}
-		case route.MX:
-			add("The MX of "+domain, route)
 		default:
-			for _, server := range route.Servers {
-				one := *route
-				one.Servers = []policy.Server{server}
-				add(server.Address, &one)
+			for _, p := range listProbes(route, domain) {
+				add(p.server, p.route)
 			}
 		}
 	}
 	return byServer, leftOut
+}
+
+// listProbes returns the probes for a domain's postmaster at each server of its route, or the one at its MX.
+func listProbes(route *policy.Route, domain string) (all []probe) {
+	if route.MX {
+		return []probe{{server: "The MX of " + domain, domain: domain, route: route}}
+	}
+	for _, server := range route.Servers {
+		one := *route
+		one.Servers = []policy.Server{server}
+		all = append(all, probe{server: server.Address, domain: domain, route: &one})
+	}
+	return all
 }
 
 // probeServer sends one server its probes, and returns the warnings.

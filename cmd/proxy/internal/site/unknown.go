@@ -35,7 +35,8 @@ func (s *Site) FindUnknown(ctx context.Context, addresses []string) (unknown []s
 			continue
 		}
 		asked++
-		p := makeProbe(route, m)
+		p := slices.MinFunc(listProbes(route, m.Domain), comparePriorities)
+		p.local = m.Local
 		p.spares = 1 // for the test of a new domain, which may be another tenant's
 		switch r, whyNot := s.askSparingly(ctx, &series, p, began); {
 		case whyNot == "" && r.Class() == 2:
@@ -50,12 +51,7 @@ func (s *Site) FindUnknown(ctx context.Context, addresses []string) (unknown []s
 	return unknown, skipped
 }
 
-// makeProbe returns the probe for a mailbox at the first server of its route.
-func makeProbe(route *policy.Route, m policy.Mailbox) probe {
-	if route.MX {
-		return probe{server: "The MX of " + m.Domain, domain: m.Domain, local: m.Local, route: route}
-	}
-	one := *route
-	one.Servers = []policy.Server{slices.MinFunc(route.Servers, func(a, b policy.Server) int { return cmp.Compare(a.Priority, b.Priority) })}
-	return probe{server: one.Servers[0].Address, domain: m.Domain, local: m.Local, route: &one}
+// comparePriorities orders the probes of a route that has several servers.
+func comparePriorities(a, b probe) int {
+	return cmp.Compare(a.route.Servers[0].Priority, b.route.Servers[0].Priority)
 }
