@@ -197,7 +197,8 @@ func (c *Pages) mailLink(address, wanted string, l *language.Language) {
 	// At a foreign domain only staff get a link, or anybody could make us write to anybody. Staff of all tenants are
 	// named in the file, so no tenant's limit applies to them.
 	if who := c.rights.PersonAt(address); !ours && !who.SeesAll() {
-		if tenants = slices.Sorted(maps.Keys(who.Tenants)); len(tenants) == 0 {
+		tenants = slices.Sorted(maps.Keys(who.Tenants))
+		if len(tenants) == 0 {
 			return
 		}
 	}

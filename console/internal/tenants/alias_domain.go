@@ -116,7 +116,8 @@ func (c *Pages) addAddresses(q *web.Call, page *aliasPage) {
 		if c.site.TenureOf(address).IsRemoved {
 			row.Why = "Its earlier mail and lists are left out, as it was removed from the list of mailboxes."
 		}
-		if row.Mailbox = string(in.Person(policy.Mailbox{Local: m.Local, Domain: page.Main}).AppendAddress(nil)); !b.IsEmpty() {
+		row.Mailbox = string(in.Person(policy.Mailbox{Local: m.Local, Domain: page.Main}).AppendAddress(nil))
+		if !b.IsEmpty() {
 			page.Joined = append(page.Joined, row)
 		}
 	}
