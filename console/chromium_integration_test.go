@@ -105,6 +105,7 @@ func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string,
 		}
 		if s.press != "" {
 			see[int](t, ctx, fields)
+			unfold(t, ctx, s.press)
 			if _, err := chromedp.RunResponse(ctx, chromedp.Click(s.press)); err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
@@ -153,6 +154,12 @@ func (w *world) lookAt(t *testing.T, screens []screen, wants func(scheme string,
 		}
 	}
 	t.Logf("the largest first visit takes %d octets", most)
+}
+
+// unfold opens the fold, if there is one, that hides an element.
+func unfold(t *testing.T, ctx context.Context, selector string) {
+	t.Helper()
+	see[int](t, ctx, fmt.Sprintf(`document.querySelector(%q)?.closest("details:not([open])")?.firstElementChild.click(); 0`, selector))
 }
 
 // order sends the browser a command whose result is not needed.

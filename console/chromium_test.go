@@ -27,7 +27,7 @@ var screens = []screen{
 	{"user-settings", "user", "ann@school.test", "/settings/ann@school.test", ""},
 	{"mail", "user", "help@school.test", "/mail", ""},
 	{"story", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ""},
-	{"story-remedied", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", ".steps .go"},
+	{"story-remedied", "user", "help@school.test", "/mail/4F4HGT0NQ0Y68.1", "[name=owner]"},
 	{"story-reported", "user", "ann@school.test", "/mail/4F4HGT0NQ0Y68.1", `button[value=ham]`},
 	{"story-macro", "user", "help@school.test", "/mail/4F4HGT0NQ0Y5A.1", ""},
 	{"held", "user", "it@school.test", "/quarantine", ""},

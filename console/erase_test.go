@@ -79,7 +79,7 @@ func TestDeleteCopy(t *testing.T) {
 		id, other := w.put(vault.Copy, rcpt, "Trip"), w.put(vault.Copy, rcpt, "Fees")
 		page := "/copies/" + id + "?rcpt=" + rcpt
 		wantTexts(t, text(w.as("user", visitors['h']).get(page))+text(w.as("user", ann).get(page)), nil, "/delete")
-		wantTexts(t, text(v.get(page)), []string{"/copies/" + id + "/delete", "<summary>Delete it here"})
+		wantTexts(t, text(v.get(page)), []string{"/copies/" + id + "/delete", ">Delete it here</summary>"})
 		wantTexts(t, text(v.press("/copies/other/delete", "rcpt", rcpt)), []string{"Nothing was deleted"})
 		wantTexts(t, text(v.press("/copies/"+id+"/delete", "rcpt", rcpt)), []string{"The message is deleted"}, "/copies/restore", "will be deleted")
 		if v.get(page).Code != http.StatusNotFound || v.get("/copies/"+other+"?rcpt="+rcpt).Code != http.StatusOK {

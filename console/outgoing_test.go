@@ -61,10 +61,10 @@ func TestStoryOfOutgoingMail(t *testing.T) {
 	for path, wants := range map[string][]string{
 		"/mail": {"Outgoing. Sent to 2 of 4 people"},
 		"/mail/" + partlySent: {
-			"<h1>Sent to 2 of 4 people", "Sent to lena@parents.test", "(DANE)", "queued as 9A1", "Not sent to nobody@partner.test", "&lt;b&gt;No such user",
+			"<b>Sent to 2 of 4 people</b>", "Sent to lena@parents.test", "(DANE)", "queued as 9A1", "Not sent to nobody@partner.test", "&lt;b&gt;No such user",
 			"Not yet sent to office@slow.test", "as school-mail", "Signed with DKIM",
 		},
-		"/mail/" + notSent:                  {"<h1>Not sent: it looked too much like spam", "Write out the links", "links.mismatch"},
+		"/mail/" + notSent:                  {"<title>Not sent: it looked too much like spam", "<b>Not sent</b>", "Write out the links", "links.mismatch"},
 		"/e/" + notSent:                     {"too much like spam"},
 		web.APIPath + "/mail/" + partlySent: {`"outgoing":{"client":"school-mail","signed":true}`, `"tls":"dane"`, `"findings":[]`},
 		web.APIPath + "/mail/" + notSent:    {`"remedies":[]`},

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"net/url"
 	"strings"
 	"testing"
 
@@ -9,7 +8,7 @@ import (
 	"sluice/tracking"
 )
 
-func TestReadingComesBeforeTheButtons(t *testing.T) {
+func TestUsersReadBeforeTheyDecide(t *testing.T) {
 	w := newStocked(t)
 	id := w.put(vault.Held, ann, "Trip")
 	w.put(vault.Held, ann, "Salary", func(c *vault.Card) { c.Name, c.From, c.Author = "Payroll", "a@lure.test", "a@lure.test" })
@@ -26,7 +25,6 @@ func TestReadingComesBeforeTheButtons(t *testing.T) {
 	wantTexts(t, w.lastDigest()[1], []string{"/quarantine/" + id + "?rcpt="})
 	wantTexts(t, text(phone.get("/quarantine/"+id)), nil, "What it says")
 	wantBefore(text(w.as("user", ann).get("/quarantine/"+id)), "What it says", "Deliver to my inbox")
-	wantBefore(text(w.as("admin", "school").get("/quarantine?open="+url.QueryEscape(id+" "+ann))), "data-reads", "data-moves")
 }
 
 func TestVaultIsSearchedByMessageID(t *testing.T) {

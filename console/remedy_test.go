@@ -50,7 +50,7 @@ func TestRemedyWorksOrIsNotOffered(t *testing.T) {
 	if page := text(help.get("/mail?q=bill@power.test")); !strings.Contains(page, ">bill@power.test<") || strings.Contains(page, token) {
 		t.Errorf("the rows: %s", page)
 	}
-	if page := text(help.get("/mail/4F4HGT0NQ0Y70.1")); !strings.Contains(page, "Allow bill@power.test") {
+	if page := text(help.get("/mail/4F4HGT0NQ0Y70.1")); !strings.Contains(page, "<code><bdi>bill@power.test</bdi></code>") {
 		t.Errorf("the story: %s", page)
 	}
 }
@@ -93,7 +93,7 @@ func TestPostOffersItsMailingList(t *testing.T) {
 	}
 	w.ring.Add(post("4F4HGT0NQ0Y70.1", "rejected"))
 	help := w.as("operator", "")
-	if page := text(help.get("/mail/4F4HGT0NQ0Y70.1")); !strings.Contains(page, "Allow "+talk) || !strings.Contains(page, "Through the mailing list "+talk) {
+	if page := text(help.get("/mail/4F4HGT0NQ0Y70.1")); !strings.Contains(page, "<code><bdi>"+talk+"</bdi></code>") || !strings.Contains(page, "Through the mailing list "+talk) {
 		t.Errorf("the story: %s", page)
 	}
 	for _, c := range []struct{ do, more, entry string }{{"allow", "", talk}, {"block", "", "bo@member.test"}, {"block", `,"mailing_list":true`, talk}} {
@@ -108,7 +108,7 @@ func TestPostOffersItsMailingList(t *testing.T) {
 	o := hold(post("4F4HGT0NQ0Y70.2", "held"), "Cy", "Hello", "learned.score", 11)
 	o.Author, o.List = "cy@member.test", "other@lists.test"
 	w.ring.Add(o)
-	if page := text(w.as("user", "ann@school.test").get("/quarantine/" + o.Hold)); !strings.Contains(page, "Allow applies to the whole mailing list other@lists.test") || strings.Contains(page, "Block applies") {
+	if page := text(w.as("user", "ann@school.test").get("/quarantine/" + o.Hold)); !strings.Contains(page, "Allow applies to the whole mailing list <bdi>other@lists.test") || strings.Contains(page, "Block applies") {
 		t.Errorf("held: %s", page)
 	}
 }

@@ -242,10 +242,10 @@ func TestRemediesInShadowMode(t *testing.T) {
 	for o, wants := range map[*tracking.Outcome][]string{
 		file:      {"Accept such files from this sender"},
 		forwarded: {reason + ". Shadow mode", ">Allow forwarding</button>"},
-		scored(2, "law@partner.test", "", tracking.Finding{Rule: "links.lone", Score: 12}): {"Allow law@partner.test", "had 12 points; the limit is 10"},
+		scored(2, "law@partner.test", "", tracking.Finding{Rule: "links.lone", Score: 12}): {"Allow this sender", "<code><bdi>law@partner.test", "had 12 points; the limit is 10"},
 	} {
 		w.ring.Add(o)
-		wantTexts(t, text(w.as("operator", "").get("/mail/"+o.ID)), wants, "tell the sender", ". .")
+		wantTexts(t, text(w.as("operator", "").get("/mail/"+o.ID)), wants, "Answer the sender", ". .")
 	}
 	wantTexts(t, text(w.as("operator", "").get("/mail")), []string{">Rejected*<", "Outgoing. Its sender’s address is not one of this organisation"})
 	wantTexts(t, text(w.as("operator", "").press("/forwarding", "on", "true", "id", forwarded.ID)), []string{"Saved", "That is allowed by now"}, "Allow forwarding")

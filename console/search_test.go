@@ -170,7 +170,7 @@ func TestShadowModeIsShown(t *testing.T) {
 	w.ring.Add(o)
 	const reason = "Would have been rejected: its links do not go where they claim to"
 	wantTexts(t, text(help.get("/mail")), []string{">Rejected*<", "Its links do not go where they claim to", "* Forecast. Shadow mode let it through."})
-	wantTexts(t, text(help.get("/mail/"+o.ID)), []string{reason + ". Shadow mode let it through.", "<h1>Delivered</h1>"})
+	wantTexts(t, text(help.get("/mail/"+o.ID)), []string{reason + ". Shadow mode let it through.", `class="verdict refused"`, "<b>Delivered</b>"})
 	answer := text(help.send("GET", "/mail?verdict=shadow", ""))
 	describedBy(t)(question{method: "GET", path: "/mail"}, "200", answer)
 	if got := lettersIn(text(help.send("GET", "/mail?verdict=Shadow", ""))); got != "E" {
@@ -187,7 +187,7 @@ func TestStoryQuotesOnlyServers(t *testing.T) {
 		o := outcome(0, "4F4HGT0NQ0Y6E.1", "quarantined", "win@prize.test", "eva@school.test")
 		o.Server, o.Reply = server, "250 2.0.0 Accepted"
 		w.ring.Add(o)
-		if page := text(help.get("/mail/" + o.ID)); strings.Contains(page, "The server said") != quoted || !strings.Contains(page, "<h1>Quarantined") {
+		if page := text(help.get("/mail/" + o.ID)); strings.Contains(page, "The server said") != quoted || !strings.Contains(page, "<b>Quarantined</b>") {
 			t.Errorf("quarantined at %s: %s", server, page)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 
 	"sluice/console/internal/mail"
@@ -110,7 +111,11 @@ func TestTableWithoutScriptsInChromium(t *testing.T) {
 	keys := it.wantToReview(mail.CallsADay)
 	w.visit(t, ctx, 1440, 900, toReview)
 	for _, key := range "jjksnru" {
-		follow(t, ctx, "[accesskey="+string(key)+"]")
+		// The browser's own keys also press a folded button.
+		withAlt := input.DispatchKeyEventParams{Type: "keyDown", Modifiers: int64(chromedp.ModifierAlt), Text: string(key), UnmodifiedText: string(key)}
+		if _, err := chromedp.RunResponse(ctx, order(input.DispatchKeyEvent, withAlt)); err != nil {
+			t.Fatalf("%c: %v", key, err)
+		}
 	}
 	if left := it.wantToReview(mail.CallsADay - 2); left[0] != keys[0] || left[1] != keys[3] {
 		t.Errorf("left: %v", left)

@@ -187,11 +187,11 @@ func TestPanelReadsNoText(t *testing.T) {
 	w.book.fails = settings.ErrNotSaved
 	wantTexts(t, text(it.get(link)), nil, contents...)
 	w.book.fails = nil
-	if wantTexts(t, text(it.get(link)), append(contents, `class="go">Delete<`), `href="https:`); len(w.book.Of(ann, settings.Read)) != 1 {
+	if wantTexts(t, text(it.get(link)), append(contents, `class="go" name="as" value="spam"`), `href="https:`); len(w.book.Of(ann, settings.Read)) != 1 {
 		t.Errorf("the reading has no record: %v", w.book.all())
 	}
 	w.fillMany(1) // the history has forgotten it
-	wantTexts(t, text(it.get("/quarantine?open="+url.QueryEscape(key))), []string{"headers.from_brand", "No results of SPF"}, "All details")
+	wantTexts(t, text(it.get("/quarantine?open="+url.QueryEscape(key))), []string{"headers.from_brand", "No results of SPF"}, "Open as a page")
 }
 
 func TestTextsOfTheTableStayText(t *testing.T) {

@@ -78,42 +78,6 @@ func (c *Pages) nameOwner(owner string) string {
 	return c.setup.NameOwner(owner)
 }
 
-// A senderForm has what the template "sender-buttons" needs, in any view of a message.
-type senderForm struct {
-	Panel  *panel
-	Action string
-	// IsAllowOffered means that the page has a button to allow the sender already.
-	IsAllowOffered bool
-}
-
-// SenderForm returns the view for the buttons of a message in the table, or on the page of a held one.
-func (v *view) SenderForm(p *panel, action string) *view {
-	return v.With(senderForm{Panel: p, Action: action})
-}
-
-// SenderFormOf is SenderForm for the full page.
-func (v *view) SenderFormOf(s *story) *view {
-	return v.With(senderForm{s.asPanel(), s.Path(), len(s.Remedies) > 0})
-}
-
-// A blockOffer is what the reader can do to block the sender of a message.
-type blockOffer struct {
-	Entry     string // "": nothing
-	IsForged  bool   // and that is why
-	IsProven  bool
-	IsService bool // Entry stands for all customers of a service
-}
-
-// OfferBlock returns the blockOffer for a row.
-func (v *view) OfferBlock(p *panel) blockOffer {
-	c := v.pages
-	all, none := c.proposeEntries(v.Call.Who, settings.Block, p.tableRow, false)
-	if len(all) == 0 {
-		return blockOffer{IsForged: none == errForgedFrom}
-	}
-	return blockOffer{Entry: all[0].Entry, IsProven: remedy.IsProven(p.outcome, all[0].Entry), IsService: c.reports.IsService(all[0].Entry)}
-}
-
 // MayBlockWidely reports whether the reader can block the sender of at least one row for everybody.
 func (v *view) MayBlockWidely(rows []*tableRow) bool {
 	return slices.ContainsFunc(rows, func(r *tableRow) bool {

@@ -43,15 +43,15 @@ func (c *Pages) allowForwarding(q *web.Call) (any, error) {
 	return page, nil
 }
 
-// MayBeForwarded reports whether the rule against foreign senders has stopped outgoing mail, or would have.
-func (s *story) MayBeForwarded() bool { return s.Rule == policy.RuleOutgoingSender }
+// mayBeForwarded reports whether the rule against foreign senders has stopped outgoing mail, or would have.
+func (s *story) mayBeForwarded() bool { return s.Rule == policy.RuleOutgoingSender }
 
 // AllowsForwarding reports whether an operator has allowed forwarding in the console.
 func (v *view) AllowsForwarding() bool {
 	return len(v.pages.Book.Of(policy.Everybody, backend.ForwardingKind)) > 0
 }
 
-// MayAllowForwarding reports whether the reader may do that.
-func (v *view) MayAllowForwarding() bool {
+// mayAllowForwarding reports whether the reader may do that.
+func (v *view) mayAllowForwarding() bool {
 	return v.pages.rights.MaySet(v.Call.Who, policy.Everybody, backend.ForwardingKind)
 }

@@ -158,8 +158,7 @@ type HeldMessage struct {
 	Unsorted    bool            `json:"text_unsorted,omitempty"`
 	Attachments []string        `json:"attachments,omitempty"`
 	Shelf       *heldmail.Shelf `json:"-"`
-	// Panel and Outline are on the page of staff. Unopened says why a message that they may read has no Outline.
-	Panel    *panel           `json:"-"`
+	// Outline is on the page of staff. Unopened says why a message that they may read has no Outline.
 	Outline  *outline.Outline `json:"-"`
 	Unopened *web.Failure     `json:"-"`
 	heldmail.Decided
@@ -184,20 +183,14 @@ func (c *Pages) showHeld(q *web.Call) (any, error) {
 	if m.Outline = read; err != nil {
 		m.Unopened = c.log.FailureOf(err)
 	}
-	if s == heldmail.HeldShelf {
-		row := c.rowOfHeld(held)
-		c.completeHeld(q, row)
-		c.addJudgement(q.Who, row)
-		m.Panel = c.makePanel(q, row)
-	}
 	return m, nil
 }
 
-// IsDelivered reports whether the message has been delivered from the vault's held mail.
-func (m *HeldMessage) IsDelivered() bool { return m.IsStored() && m.State == quarantine.Released }
+// isDelivered reports whether the message has been delivered from the vault's held mail.
+func (m *HeldMessage) isDelivered() bool { return m.IsStored() && m.State == quarantine.Released }
 
-// IsDangerous reports whether the page advises against delivering the message.
-func (m *HeldMessage) IsDangerous() bool { return m.Phishing || m.HasLateVirus }
+// isDone reports whether the page tells of a decision that has worked, after which Held is out of date.
+func (m *HeldMessage) isDone() bool { return m.Answer != nil && !m.IsRefused() }
 
 // A treatment is a decision about a held message.
 type treatment struct {
@@ -255,16 +248,3 @@ func (c *Pages) deleteCopy(q *web.Call) (any, error) {
 	}
 	return &HeldMessage{Held: held, Shelf: heldmail.CopyShelf, Decided: heldmail.Decided{Answer: &answer, Act: settings.Delete}}, nil
 }
-
-// Path returns the path to which the page sends a decision.
-func (m *HeldMessage) Path(act string) string {
-	path := m.Shelf.Path + "/" + url.PathEscape(m.ID) + "/" + act
-	if warning := heldmail.NameWarning(m.Held); act == settings.Release && warning != "" {
-		path += "?warned=" + url.QueryEscape(warning)
-	}
-	return path
-}
-
-// NameWarning and IsFlagged are those of package heldmail.
-func (*view) NameWarning(h quarantine.Held) string { return heldmail.NameWarning(h) }
-func (*view) IsFlagged(h quarantine.Held) bool     { return heldmail.IsFlagged(h) }

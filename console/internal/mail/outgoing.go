@@ -117,8 +117,8 @@ func (s *story) HasLeft() bool {
 	return slices.ContainsFunc(s.To, func(to recipient) bool { return to.TLS != "" })
 }
 
-// OutgoingThen is Then for outgoing mail.
-func (s *story) OutgoingThen() string {
+// outgoingThen is Then for outgoing mail.
+func (s *story) outgoingThen() string {
 	switch {
 	case s.Outgoing.Client == "" && s.Ending != tracking.Delivered: // no customer's queue has it
 		return "Nobody has received it."

@@ -40,7 +40,7 @@ func New(from *web.Core, reportPages *reports.Pages, held *heldmail.Pages) *Page
 //go:embed pages
 var pageFiles embed.FS
 
-var templates = web.NewTemplates(pageFiles, "evidence", "actions", "wave", "stop")
+var templates = web.NewTemplates(pageFiles, "evidence", "actions", "wave", "stop", "message", "offer", "content", "course")
 
 // Subject returns the routes and the templates.
 func (c *Pages) Subject() web.Subject {

@@ -8,23 +8,28 @@ import (
 	"sluice/tracking"
 )
 
-// NameReach returns the label of reachTenant for a message, or "" if the reader's entries cannot reach that far.
-func (v *view) NameReach(p *panel) string {
-	c := v.pages
-	allows, _ := c.proposeEntries(v.Call.Who, settings.Allow, p.tableRow, false)
-	blocks, _ := c.proposeEntries(v.Call.Who, settings.Block, p.tableRow, false)
+// listReaches returns the choices of a reach for a message, or none if the reader's entries cannot reach beyond its recipients.
+func (v *view) listReaches(row *tableRow) []web.MenuItem {
+	c, l := v.pages, v.Language()
+	allows, _ := c.proposeEntries(v.Call.Who, settings.Allow, row, false)
+	blocks, _ := c.proposeEntries(v.Call.Who, settings.Block, row, false)
 	wide, isNarrowed := c.widenBlocks(v.Call.Who, slices.Concat(blocks, allows), reachTenant)
+	if isNarrowed {
+		return nil
+	}
 	var names []string
 	for _, r := range wide {
 		names = append(names, c.nameOwner(r.Owner))
 	}
-	switch {
-	case isNarrowed:
-		return ""
-	case slices.Contains(names, ""):
-		return v.Language().Text("For everybody")
+	everybody := l.Text("For everybody at {1}", web.NameFirst(web.Union(names, nil)))
+	if slices.Contains(names, "") {
+		everybody = l.Text("For everybody")
 	}
-	return v.Language().Text("For everybody at {1}", web.NameFirst(web.Union(names, nil)))
+	all := []web.MenuItem{{Words: l.Text("For its recipients"), Here: true}, {Value: reachTenant, Words: everybody}}
+	if v.MayBlockForAll() {
+		all = append(all, web.MenuItem{Value: reachAll, Words: l.Text("For all tenants")})
+	}
+	return all
 }
 
 // widenAllows is widenBlocks for allow entries. It returns none if a narrower block would outrank them for any

@@ -8,7 +8,6 @@ import (
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/ui/remedy"
 	"sluice/policy"
-	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/tracking"
 )
@@ -60,8 +59,8 @@ func (c *Pages) offerFor(p *web.Person, cases []remedy.Case, list string, entrie
 	return all
 }
 
-// FileRemedies returns the exceptions that would let the file pass that has stopped a message, and that the reader may add.
-func (v *view) FileRemedies(s *story) []Remedy {
+// listFileRemedies returns the exceptions that would let the file pass that has stopped a message, and that the reader may add.
+func (v *view) listFileRemedies(s *story) []Remedy {
 	if s.Outcome.Rule != web.FileTypeRule || s.Shown() != tracking.Refused {
 		return nil
 	}
@@ -84,19 +83,12 @@ func (v *view) ExplainLists(s *story) (all []remedy.Sentence) {
 	return all
 }
 
-// Warning says who else could use the entry, or is "".
-func (r Remedy) Warning() string { return remedy.Warn(r.Entry) }
+// warn says who else could use the entry, or is "".
+func (r Remedy) warn() string { return remedy.Warn(r.Entry) }
 
 // isMistake reports whether the answer to the sender takes the blame. One that fails its own DMARC is told how to mend that.
 func (s *story) isMistake() bool {
 	return len(s.Remedies) > 0 && (s.Outcome.Proof != policy.Forged || s.Saved != nil)
-}
-
-// StoryOf returns as much of a held message's story as tells of its sender.
-func (v *view) StoryOf(h quarantine.Held) *story {
-	row := v.pages.rowOfHeld(h)
-	v.pages.completeHeld(v.Call, row)
-	return &story{Message: row.Message, Outcome: row.outcome}
 }
 
 // WhoSent says who has sent the message.

@@ -228,31 +228,5 @@ func (c *Pages) proposeEntries(p *web.Person, list string, row *tableRow, ofList
 	return c.offer(p, o, list, allow...), errNoAllowEntry
 }
 
-// AllowWarning says who else could use the allow entry for the sender of a row. It is "" if that has no network.
-func (v *view) AllowWarning(p *panel) string {
-	if all, _ := v.pages.proposeEntries(v.Call.Who, settings.Allow, p.tableRow, false); len(all) > 0 {
-		return all[0].Warning()
-	}
-	return ""
-}
-
-// MayList reports whether the reader can put the sender of a row on a list.
-func (v *view) MayList(list string, p *panel) bool {
-	all, _ := v.pages.proposeEntries(v.Call.Who, list, p.tableRow, false)
-	return len(all) > 0
-}
-
-// MeansList reports whether the entry for the sender of a row is that of its mailing list.
-func (v *view) MeansList(list string, p *panel) bool {
-	all, _ := v.pages.proposeEntries(v.Call.Who, list, p.tableRow, false)
-	return len(all) > 0 && all[0].Entry == p.MailingList
-}
-
-// MayListWhole reports whether the reader can put the mailing list of a row on a list.
-func (v *view) MayListWhole(list string, p *panel) bool {
-	all, _ := v.pages.proposeEntries(v.Call.Who, list, p.tableRow, true)
-	return len(all) > 0
-}
-
 // MayReport reports whether the reader can report messages.
 func (v *view) MayReport() bool { return v.pages.reports.MayReport(v.Call.Who) }

@@ -103,8 +103,8 @@ func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) *story {
 	return s
 }
 
-// ShownLines returns the lines that have points, or that explain the verdict without any.
-func (s *story) ShownLines() []line {
+// listTelling returns the lines that have points, or that explain the verdict without any.
+func (s *story) listTelling() []line {
 	return slices.DeleteFunc(slices.Clone(s.Lines), func(l line) bool {
 		return l.Given == 0 && l.Counted == 0 && l.Finding.Score == 0 && l.Finding.Entry == "" && l.Rule != s.Rule && l.Finding.Module != "llm"
 	})

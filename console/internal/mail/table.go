@@ -18,7 +18,7 @@ import (
 // A table is the page in which staff work on Mail and Quarantine. All its state is in its URL.
 type table struct {
 	Rows  []*tableRow
-	Panel *panel // nil: no message is open
+	Panel *messageView // nil: no message is open
 
 	Mail     *MailPage // one of these two has found the rows, unless the request is for the panel alone
 	Held     *HeldPage

@@ -44,6 +44,13 @@ func (c *Pages) rowOfHeld(h quarantine.Held) *tableRow {
 	return row
 }
 
+// rowOfOutcome returns the row of a message of the history.
+func (c *Pages) rowOfOutcome(q *web.Call, o *tracking.Outcome) *tableRow {
+	one := []Message{MessageOf(o)}
+	c.addArrivals(q, one, nil)
+	return &tableRow{Message: one[0], Key: o.ID}
+}
+
 // findRow returns the row with a key, if the visitor may see it.
 func (c *Pages) findRow(q *web.Call, key string) (row *tableRow, _ error) {
 	if id, rcpt, isHeld := strings.Cut(key, " "); isHeld {
@@ -62,9 +69,7 @@ func (c *Pages) findRow(q *web.Call, key string) (row *tableRow, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		one := []Message{MessageOf(o)}
-		c.addArrivals(q, one, nil)
-		row = &tableRow{Message: one[0], Key: o.ID}
+		row = c.rowOfOutcome(q, o)
 	}
 	c.addJudgement(q.Who, row)
 	return row, nil
@@ -217,9 +222,6 @@ func (r *tableRow) explain(l *language.Language) string {
 	return l.Join(all...)
 }
 
-// Explain is explainParts for a page.
-func (v *view) Explain(r *tableRow) string { return r.explainParts(v.Language(), v.WhomCell) }
-
 // explainParts is explain. If the recipients fared differently, it says who did not simply get the message.
 func (r *tableRow) explainParts(l *language.Language, whom func(*tableRow) string) string {
 	var all []string
@@ -244,10 +246,10 @@ func (r *tableRow) joinRecipients() string {
 	return strings.Join(all, " ")
 }
 
-// WhyCell is Explain for a cell, where the whole warning would leave no room for the reason.
+// WhyCell is explainParts for a cell, where the whole warning would leave no room for the reason.
 func (v *view) WhyCell(r *tableRow) string {
 	l := v.Language()
-	return strings.ReplaceAll(v.Explain(r), l.Text(tracking.PhishingWarning), l.Text("Phishing?"))
+	return strings.ReplaceAll(r.explainParts(l, v.WhomCell), l.Text(tracking.PhishingWarning), l.Text("Phishing?"))
 }
 
 // Cell cuts a text to more than a cell shows: 80 characters.
@@ -259,6 +261,18 @@ func (v *view) AddressCell(address string) string {
 		address = wire.OneLine(strings.TrimSuffix(local, "@"), 10) + "@" + v.Domain(address)
 	}
 	return v.Cell(address)
+}
+
+// maxDomain is the length of the longest domain: 255 characters (RFC 5321 section 4.5.3.1.2).
+const maxDomain = 255
+
+// SenderDomain returns the whole domain of a row's sender, which Sender has not if the address is very long.
+func (r *tableRow) SenderDomain() string {
+	address := cmp.Or(r.outcome.Author, r.outcome.From)
+	if r.held != nil {
+		address = cmp.Or(r.held.From, r.held.Sender)
+	}
+	return wire.OneLine(policy.DomainOf(address), maxDomain)
 }
 
 // WhomCell is Whom for a cell. Only a hash is shortened.

@@ -54,9 +54,6 @@ func (v *view) HasModel() bool { return v.pages.site.HasModel() }
 // Seconds returns the time of day with seconds.
 func (v *view) Seconds(t time.Time) string { return t.In(v.Now.Location()).Format("15:04:05") }
 
-// IsDomain reports whether an owner is a domain.
-func (v *view) IsDomain(owner string) bool { return !strings.ContainsAny(owner, "@:") }
-
 // Paragraphs splits a text into paragraphs, and these into lines.
 func (v *view) Paragraphs(text string) (all [][]string) {
 	for _, p := range strings.Split(text, "\n\n") {
@@ -183,22 +180,6 @@ func (v *view) HeldDays(h []quarantine.Held) []web.Day[quarantine.Held] {
 // Asks reports whether the reader can only ask for a held message, not release it.
 func (v *view) Asks(h quarantine.Held) bool {
 	return v.pages.held.Asks(v.Call.Who, h)
-}
-
-// CanAllow and CanBlock report whether a list entry would work for a message's sender.
-func (v *view) CanAllow(h quarantine.Held) bool {
-	entry, _ := v.pages.held.MailFor(v.Call.Who).Entries(h)
-	return entry != ""
-}
-
-func (v *view) CanBlock(h quarantine.Held) bool {
-	_, entry := v.pages.held.MailFor(v.Call.Who).Entries(h)
-	return entry != ""
-}
-
-// ListNotes is quarantine.Held.ListNotes for the entries that the reader is offered.
-func (v *view) ListNotes(h quarantine.Held) []string {
-	return h.ListNotes(v.pages.held.MailFor(v.Call.Who).Entries(h))
 }
 
 // MayDelete reports whether the reader may delete a mailbox's held mail.

@@ -42,30 +42,39 @@ func because(o *tracking.Outcome) string {
 
 // Headline says what happened to the message.
 func (s *story) Headline() string {
-	o := s.Outcome
-	word := map[tracking.Ending]string{
+	why := because(s.Outcome)
+	switch {
+	case len(s.Parts()) > 1:
+		return joinHeadlines(s.TellParts())
+	case why == "", s.isRetried():
+		return s.nameEnding()
+	case s.Outcome.Threshold > 0 && s.Ending == tracking.Refused && s.Verdict != "discarded" && !s.Phishing:
+		why = "it looked too much like spam"
+	}
+	return s.nameEnding() + ": " + why
+}
+
+// isRetried reports whether the story is that of a deferral which another attempt has followed.
+func (s *story) isRetried() bool { return s.RetryPath() != "" && s.Ending == tracking.Waiting }
+
+// nameEnding returns Headline without the reason.
+func (s *story) nameEnding() string {
+	switch {
+	case s.Verdict == "diverted":
+		return "Delivered to another server"
+	case s.isRetried():
+		return "Deferred at first"
+	case s.isDrained():
+		return "Delivered later"
+	case s.Verdict == spooled:
+		return "Kept for later"
+	case s.Verdict == "discarded":
+		return "Deleted"
+	}
+	return map[tracking.Ending]string{
 		tracking.Delivered: "Delivered", tracking.Marked: "Delivered with a mark", tracking.Held: "Held",
 		tracking.Waiting: "Not yet delivered", tracking.Refused: "Refused",
 	}[s.Ending]
-	switch why := because(o); {
-	case len(s.Parts()) > 1:
-		return joinHeadlines(s.TellParts())
-	case o.Verdict == "diverted":
-		return "Delivered to another server"
-	case s.RetryPath() != "" && s.Ending == tracking.Waiting:
-		return "Deferred at first"
-	case s.isDrained():
-		return "Delivered later: " + why
-	case o.Verdict == spooled:
-		return "Kept for later: " + why
-	case o.Verdict == "discarded":
-		return "Deleted: " + why
-	case o.Threshold > 0 && s.Ending == tracking.Refused && !s.Phishing:
-		return "Refused: it looked too much like spam"
-	case why != "":
-		return word + ": " + why
-	}
-	return word
 }
 
 // joinHeadlines returns the headline that all parts of a story share, or says that they differ.
@@ -237,11 +246,16 @@ func (v *view) answerLanguage() *language.Language {
 // An answerText is the text that staff can send to a sender.
 type answerText struct {
 	Code, Subject, Text string
+	To                  string // "": the message has no sender
 	Others              []web.LanguageLink
+	IsWanted            bool // the reader has just chosen its language, or added a remedy
 }
 
-// AnswerTo returns the answer to a story's sender, in the language that the reader has chosen for it.
-func (v *view) AnswerTo(s *story) answerText {
+// answerTo returns the answer to a story's sender, in the language that the reader has chosen for it.
+func (v *view) answerTo(s *story) answerText {
 	l := v.answerLanguage()
-	return answerText{l.Code, l.Text("Your message"), v.pages.answerIn(l, s.Outcome, s.course, s.isMistake()), v.LinkLanguages("answer", l)}
+	return answerText{
+		Code: l.Code, Subject: l.Text("Your message"), Text: v.pages.answerIn(l, s.Outcome, s.course, s.isMistake()),
+		To: s.Sender(), Others: v.LinkLanguages("answer", l), IsWanted: v.Asked("answer") != "" || s.Saved != nil,
+	}
 }

@@ -72,7 +72,7 @@ var sources = append(strings.Fields(`quarantine/letter.* internal/filter/catalog
 	inConsole(`*/pages/*.html web/failure.go web/json_input.go web/language.go web/block.go web/note.go web/serve.go web/view.go
 	signin/linkmail.go signin/oidc.go imports/pasted.go reports/mail.go reports/report.go
 	heldmail/decide.go heldmail/restore.go heldmail/shelves.go settings/aliases.go settings/change*.go settings/view.go
-	mail/block.go mail/closecalls.go mail/held*.go mail/outgoing.go mail/reportstory.go mail/review*.go mail/search*.go mail/sender.go
+	mail/block.go mail/closecalls.go mail/held*.go mail/message*.go mail/offer*.go mail/reach.go mail/outgoing.go mail/reportstory.go mail/review*.go mail/search*.go mail/sender.go
 	mail/table_actions.go mail/table_rows.go mail/view.go mail/waited.go mail/wave*.go mail/words.go`)...)
 
 func inConsole(patterns string) (all []string) {

@@ -11,13 +11,16 @@ import (
 	"sluice/internal/ui/language"
 )
 
-// findHeading returns the heading that a message's page has for a recipient, without its reason.
-func findHeading(page, to string) string {
-	found := regexp.MustCompile(`<li><b>([^:<]+)[^<]*</b><p>To <bdi>[^<]*` + to).FindStringSubmatch(page)
-	if found == nil {
-		found = regexp.MustCompile(`<h1>([^:<]+)`).FindStringSubmatch(page)
+// findHeading returns the head of the verdict that a message's page has for a recipient.
+func findHeading(page, to string) (head string) {
+	verdicts := strings.Split(page, `<div class="verdict `)[1:]
+	for _, verdict := range verdicts {
+		verdict, _, _ = strings.Cut(verdict, "</div>")
+		if len(verdicts) == 1 || strings.Contains(verdict, to) {
+			head = regexp.MustCompile(`<b>([^<]+)`).FindStringSubmatch(verdict)[1]
+		}
 	}
-	return language.Staff.Text(found[1])
+	return language.Staff.Text(head)
 }
 
 func TestStaffRecipientAndServerAgree(t *testing.T) {

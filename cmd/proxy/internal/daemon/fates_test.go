@@ -100,7 +100,7 @@ func TestAllViewsTellOneFate(t *testing.T) {
 		t.Run(c.to, func(t *testing.T) {
 			s, to := startFateSite(t, false), strings.Fields(strings.ReplaceAll(c.to+" ", " ", "@school.test "))
 			id := s.send(to...)
-			signIn(t, s.Proxy, "user", to[0]).see("GET /mail/"+id, "<h1>"+c.own)
+			signIn(t, s.Proxy, "user", to[0]).see("GET /mail/"+id, "<b>"+c.own)
 			s.ops.see("GET /mail/"+id, ">"+c.staff)
 			if _, row, _ := strings.Cut(s.ops.see("GET /mail?rcpt="+to[0]), "<tbody>"); !strings.Contains(row, ">"+c.staff+"<") {
 				t.Errorf("the row lacks %q: %s", c.staff, row)
@@ -144,7 +144,7 @@ func TestReleaseChangesOnlyItsRecipientsFate(t *testing.T) {
 	s.ops.see("GET /mail/"+id, "Decide about this message")
 	s.ops.see("GET /mail", "Quarantined for hold@school.test: ", "Rejected for full@school.test: ")
 	s.ops.see("POST /mail do=release&id=" + id)
-	smtptest.Await(t, smtptest.Patience, "the release", func() bool { return strings.Contains(s.ops.see("GET /mail/"+id), "released since") })
+	smtptest.Await(t, smtptest.Patience, "the release", func() bool { return strings.Contains(s.ops.see("GET /mail/"+id), "This message was delivered") })
 	s.ops.see("GET /mail/"+id, "!Decide about this message", "has accepted it", "Its sender was told")
 	s.ops.see("GET /mail", ">Rejected</div>", "!>Quarantined</div>")
 	s.ops.see("GET /overview/hours", ">1 message in")
@@ -153,13 +153,13 @@ func TestReleaseChangesOnlyItsRecipientsFate(t *testing.T) {
 // Recipients who were deferred for different reasons read the same once the sender has come again.
 func TestHeadlineDiffersOnlyIfItsPartsDo(t *testing.T) {
 	s := startFateSite(t, false)
-	s.ops.see("GET /mail/"+s.send(annAtSchool, "full@school.test"), "<h1>The result differs by recipient")
+	s.ops.see("GET /mail/"+s.send(annAtSchool, "full@school.test"), "<title>The result differs by recipient")
 	first := "GET /mail/" + s.send("grey@school.test", "busy@school.test")
 	time.Sleep(time.Millisecond) // attempts are ordered by their milliseconds
 	s.sent--                     // the same message again
 	s.send("grey@school.test", "busy@school.test")
 	smtptest.Await(t, smtptest.Patience, "the retry", func() bool { return strings.Contains(s.ops.see(first), "tried again since") })
-	s.ops.see(first, "<h1>Deferred at first")
+	s.ops.see(first, "<title>Deferred at first")
 }
 
 func TestExplainTellsOfShadowMode(t *testing.T) {

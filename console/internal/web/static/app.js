@@ -27,14 +27,14 @@ chooser?.addEventListener("input", async () => {
   if (found && url === makeURL()) document.getElementById("choices").replaceChildren(...found.childNodes);
 });
 
-// Buttons that copy a text. Browsers allow that only over TLS.
-for (const button of document.querySelectorAll("[data-copy]")) {
-  button.hidden = !navigator.clipboard;
-  button.addEventListener("click", async () => {
-    await navigator.clipboard.writeText(document.getElementById(button.dataset.copy).innerText);
-    button.textContent = button.dataset.copied;
-  });
-}
+// Buttons that copy a text, also in a pane that comes later. Browsers allow that only over TLS.
+document.documentElement.classList.toggle("no-clipboard", !navigator.clipboard);
+document.addEventListener("click", async (e) => {
+  const button = e.target.closest("[data-copy]");
+  if (!button) return;
+  await navigator.clipboard.writeText(document.getElementById(button.dataset.copy).innerText);
+  button.textContent = button.dataset.copied;
+});
 
 // Enter finds what was typed; what is pasted may have lines.
 for (const field of document.querySelectorAll("[data-enter]")) {

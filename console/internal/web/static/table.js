@@ -68,7 +68,7 @@
     if (!row) return;
     Object.assign(row, { id: "open", ariaCurrent: "true" });
     find("#place").textContent = `${listRows().indexOf(row) + 1} / ${listRows().length}`;
-    find("[data-moves]")?.setAttribute("action", makeURL(findNeighbour(1) ?? row));
+    for (const form of panel.querySelectorAll("[data-moves]")) form.action = makeURL(findNeighbour(1) ?? row);
     for (const [key, to] of [["k", findNeighbour(-1)], ["j", findNeighbour(1)]]) {
       const href = to ? makeURL(to) : key === "j" && find("[rel=next]")?.href, link = find(`[accesskey=${key}]`);
       href ? link.setAttribute("href", href) : link.removeAttribute("href");
@@ -110,8 +110,17 @@
 
   // An answer is for the ticked rows if there are any, and else for the message that one sees.
   function answer(as) {
-    const button = [".bar", "#panel"].map((part) => find(`${part} [name=as][value=${as}]`)).find((b) => b?.offsetParent);
-    return button ? send(button) : panel.offsetParent && findNeighbour(1) && move(1);
+    const part = [find(".bar"), panel].find((p) => p?.offsetParent && find(`[name=as][value=${as}]`, p));
+    if (!part) return panel.offsetParent && findNeighbour(1) && move(1);
+    const button = find(`[name=as][value=${as}]`, part), fold = button.closest("details:not([open])");
+    return fold && button.form.matches("[data-guarded]") ? showWarning(fold, button) : send(button);
+  }
+
+  // The keys that wait were typed before the warning could be seen, so they are dropped.
+  function showWarning(fold, button) {
+    failures++;
+    fold.open = true;
+    button.scrollIntoView({ block: "nearest" });
   }
 
   async function read(link) {

@@ -1,0 +1,149 @@
+package mail
+
+import (
+	"cmp"
+	"slices"
+
+	"sluice/quarantine"
+	"sluice/tracking"
+)
+
+// An offer has all that a reader is offered for a message, in the order in which its view shows it.
+type offer struct {
+	Main, More []*action
+	// Sender has the changes of lists, which staff find folded under SenderFold.
+	Sender     []*action
+	SenderFold string
+	// Undo stands beside the message's judgement; nil: there is none, or it is under More.
+	Undo *action
+	// Affected are the recipients for whom Deliver and Delete act. Only staff are told.
+	Affected []recipient
+}
+
+// mostMain is how many actions staff see without unfolding any: 2.
+const mostMain = 2
+
+// ChooseActions decides what the reader is offered for a message. It only arranges what listPossible has found.
+func (v *view) ChooseActions(m *messageView) offer {
+	can := v.listPossible(m)
+	switch {
+	case m.Story == nil:
+		return offer{Main: gather(can.restore.fill(), can.remove.fill().fold())}
+	case !v.Staff():
+		return v.arrangeForUser(m, can)
+	}
+	o := offer{Main: chooseMain(m, can), SenderFold: v.Language().Text("Allow or block")}
+	isMain := func(a *action) bool { return slices.Contains(o.Main, a) }
+	if len(o.Main) < mostMain && can.undo != nil {
+		o.Undo, can.undo = can.undo, nil
+	}
+	o.More = slices.DeleteFunc(gather(can.deliver, can.remove, can.spam, can.ham, can.right, can.decide, can.retry, can.reportFile,
+		can.undo, can.files, can.appeal, can.answer, can.forward), isMain)
+	for _, a := range o.More {
+		a.IsGuarded = len(a.Customers) > 0
+	}
+	if isMain(can.allow) || can.allow == nil {
+		can.allow, o.SenderFold = nil, v.Language().Text("Block")
+	}
+	o.Sender = append(joinLists(can.allow, can.block), gather(can.allowAndDeliver, can.blockAndDelete)...)
+	if can.deliver != nil || can.remove != nil {
+		for _, h := range m.Entries {
+			o.Affected = append(o.Affected, recipient{Address: h.Rcpt})
+		}
+	}
+	return o
+}
+
+// chooseMain returns the actions that staff see at once.
+func chooseMain(m *messageView, can possible) []*action {
+	entry, correction := m.Entry(), can.ham
+	isReleased := entry != nil && entry.State == quarantine.Released
+	if isReleased || m.Shown() == tracking.Delivered || m.Shown() == tracking.Waiting {
+		correction = can.spam
+	}
+	if m.Judged != nil {
+		correction = nil
+	}
+	switch {
+	case m.waits() && !m.isDangerous():
+		return gather(can.deliver.fill(), can.remove)
+	case m.waits() && m.Judged == nil && can.spam != nil:
+		return gather(can.spam.fill(), can.remove)
+	case m.waits():
+		return gather(can.remove.fill(), can.deliver)
+	case m.IsPane() && m.table.IsReview() && can.right != nil:
+		return gather(can.right, correction)
+	case can.forward != nil:
+		return gather(can.forward.fill())
+	case can.retry != nil:
+		return gather(can.retry.fill())
+	case entry != nil && !isReleased: // it is in a quarantine mailbox
+		return gather(can.remove, correction)
+	case m.IsHeld() && m.Wrong != nil:
+		return gather(can.decide.fill(), correction)
+	case m.Would == tracking.Refused:
+		return gather(chooseRemedy(m, can), correction)
+	case m.Story.HasEnding(tracking.Refused):
+		return gather(chooseRemedy(m, can), can.answer.fold())
+	}
+	if m.isDangerous() && correction == can.spam {
+		correction.fill()
+	}
+	if m.Story.HasEnding(tracking.Waiting) {
+		return gather(correction, can.answer.fold())
+	}
+	return gather(correction)
+}
+
+// chooseRemedy returns the action with which a rejected message would pass when it comes again, or nil.
+func chooseRemedy(m *messageView, can possible) (chosen *action) {
+	switch {
+	case can.files != nil:
+		chosen = can.files.fold()
+	case can.allow != nil && len(m.Story.Remedies) > 0:
+		chosen = can.allow.fold()
+	case can.appeal != nil:
+		chosen = can.appeal
+	case len(m.Story.Causes) > 0 && m.Would == "" && m.Judged == nil: // "Not spam" ends the reports that have stopped it
+		chosen = can.ham
+	}
+	if m.mayBePhishing() {
+		return chosen
+	}
+	return chosen.fill()
+}
+
+// arrangeForUser returns an offer without folds, as a user has few buttons.
+func (v *view) arrangeForUser(m *messageView, can possible) offer {
+	switch {
+	case m.Stored != nil && m.Stored.isDelivered():
+		return offer{Main: gather(can.remove.fill().fold())}
+	case m.Stored != nil && m.isDangerous():
+		cmp.Or(can.remove, can.blockAndDelete).fill()
+		return offer{Main: gather(can.remove, can.blockAndDelete, can.deliver)}
+	case m.Stored != nil:
+		return offer{Main: gather(can.deliver.fill(), can.remove, can.blockAndDelete)}
+	}
+	var remedy *action
+	if len(m.Story.Remedies) > 0 {
+		remedy, can.allow = can.allow, nil
+	}
+	first := cmp.Or(can.retry, can.decide, can.files)
+	if first == nil && !m.mayBePhishing() {
+		first = remedy
+	}
+	first.fill()
+	reporting := gather(can.spam, can.ham, can.reportFile)
+	if len(reporting) > 0 {
+		v.introduceReports(m, reporting[0])
+	}
+	return offer{
+		Main:   append(gather(can.retry, can.decide, can.files, remedy, can.answer), reporting...),
+		Sender: joinLists(can.allow, can.block),
+	}
+}
+
+// gather returns those actions that exist.
+func gather(all ...*action) []*action {
+	return slices.DeleteFunc(all, func(a *action) bool { return a == nil })
+}
