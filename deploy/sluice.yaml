@@ -105,8 +105,9 @@ antivirus:
 #   token: "${file:/etc/sluice/report.token}"   # for reports by HTTP from other hosts
 
 auth:                                # SPF, DKIM, DMARC
-  # Mail from these networks is not judged by where it comes from: your own, and a second MX. Unset: private addresses.
-  exempt: [10.0.0.0/8, 127.0.0.0/8, 203.0.113.25/32, 203.0.113.26/32]
+  # Mail from these networks is not judged by where it comes from: your own, and a second MX.
+  # The list replaces the default, which has the private networks: docs/checks.md#behind-a-relay-or-backup-mx
+  exempt: [203.0.113.25/32, 203.0.113.26/32, 10.0.0.0/8, 100.64.0.0/10, 127.0.0.0/8, 169.254.0.0/16, 172.16.0.0/12, 192.168.0.0/16, "::1/128", "fc00::/7", "fe80::/10"]
 
 connection:                          # docs/checks.md#connections
   # How often a sender may come: 60/1m allows 60 at once, and then one a second. Unset: no limit.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"sluice/cmd/proxy/internal/assemble"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -319,6 +320,20 @@ func TestManualNeedsNoSource(t *testing.T) {
 	for _, path := range pages(t) {
 		if link := intoSource.FindString(page(t, path)); link != "" && !strings.Contains(path, "/dev/") {
 			t.Errorf("%s: the packages do not install %s", path, link[2:])
+		}
+	}
+}
+
+// A list in the file replaces the default, so a recipe that forgets a network makes that network's mail bounce.
+func TestRelayRecipeKeepsExemptNetworks(t *testing.T) {
+	defaults, _ := assemble.Load(goodConfig(t, ""))
+	for _, path := range []string{"../../docs/checks.md", "../../deploy/sluice.yaml"} {
+		recipe := regexp.MustCompile(`exempt: \[.*203\.0\.113\.25/32.*`).FindString(page(t, path))
+		listed := regexp.MustCompile(`[0-9a-f.:]+/\d+`).FindAllString(recipe, -1)
+		for _, network := range defaults.Auth.Exempt {
+			if !slices.Contains(listed, network.String()) {
+				t.Errorf("%s: %q lacks %s", path, recipe, network)
+			}
 		}
 	}
 }
