@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"sluice/cmd/proxy/internal/copies"
 	"sluice/quarantine"
 	"sluice/tracking"
 )
@@ -55,8 +56,11 @@ func (l *heldList) gap() string {
 func (f *heldFlags) held(a *app, id string) ([]quarantine.Held, error) {
 	found, err := f.find(a, id)
 	all := found.Held
+	_, noMessageID := copies.ParseMessageIDs([]string{id})
 	switch {
 	case err != nil:
+	case len(all) == 0 && noMessageID == nil:
+		err = errors.New(`that id is from the log or the message history. The quarantine has other ids, which "sluice quarantine list" prints`)
 	case len(all) == 0 && found.Incomplete:
 		err = errors.New("the message was not found, but may be quarantined all the same: " + found.gap())
 	case len(all) == 0:

@@ -105,6 +105,23 @@ func TestCommandsSayWhatMayBeMissing(t *testing.T) {
 	}
 }
 
+func TestQuarantineNamesTheWrongKindOfID(t *testing.T) {
+	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{"held": []}`) }))
+	defer admin.Close()
+	for id, want := range map[string]string{
+		"4F4HGT0NQ0Y68.1":  `"sluice quarantine list"`,
+		"4f4hgt0nq0y68.12": `"sluice quarantine list"`,
+		"0123456789abcdef": "no such message is quarantined",
+	} {
+		for _, act := range []string{"show", "release", "delete"} {
+			code, _, errs := command(t, "", "quarantine", act, id, "--admin", admin.Listener.Addr().String())
+			if code != exitFailed || !strings.Contains(errs, want) {
+				t.Errorf("%s %s: exit %d, %q", act, id, code, errs)
+			}
+		}
+	}
+}
+
 // A long bounce without an id leads to its message, whose story has what shadow mode and the bounce hide.
 func TestTraceOfLongBounce(t *testing.T) {
 	pods, files := clusterConfigs(t, 1, startHeld(t).Addr(), "shadow: true\n")
