@@ -299,7 +299,7 @@ func (d *decoder) find(t reflect.Type, path, key string) (f field, problem strin
 	if meant := nearestOf(key, known); meant != "" {
 		d.faulty[join(path, meant)] = true
 	}
-	return f, fmt.Sprintf("unknown key %q%s", key, cmp.Or(nearest(key, known), elsewhere(key), knownKeys(t)))
+	return f, fmt.Sprintf("unknown key %q%s", key, cmp.Or(nearestWord(key, known), elsewhere(key), knownKeys(t)))
 }
 
 // noMap reports a value that is no map, where one of type t is wanted.

@@ -36,6 +36,8 @@ var foreignWords = map[string][]string{
 	"refuse": {"reject"}, "deny": {"reject"}, "bounce": {"reject"}, "drop": {"discard"}, "delete": {"discard"},
 	"greylist": {"defer"}, "soft reject": {"defer"}, "tempfail": {"defer"}, "hold": {"quarantine"}, "redirect": {"divert"},
 	"add header": {"tag"}, "rewrite subject": {"tag"}, "mark": {"tag"}, "accept": {"deliver", "open"}, "pass": {"deliver", "open"},
+	// Keys.
+	"whitelist": {"allow"}, "denylist": {"block"},
 	// Truth.
 	"yes": {"true", "verify", "doubt"}, "1": {"true"}, "no": {"false", "none", "off"}, "0": {"false"}, "off": {"none"}, "on": {"verify", "doubt"}, "none": {"off"},
 }
@@ -91,7 +93,7 @@ func editDistance(a, b string) int {
 	return last[len(b)]
 }
 
-// nearestWord is nearest for a setting that allows only these words.
+// nearestWord is nearest for a setting that allows only these words, or a section that has only these keys.
 func nearestWord(text string, allowed []string) string {
 	for _, ours := range foreignWords[strings.ToLower(text)] {
 		if slices.Contains(allowed, ours) {
@@ -236,6 +238,8 @@ func (n *node) mapMeant(t reflect.Type) string {
 			}
 		case n.kind != quotable:
 			return ""
+		case t == reflect.TypeFor[DNSList]():
+			return presetMeant(n.text)
 		case f.key == "address":
 			if _, _, err := net.SplitHostPort(n.text); err == nil || n.text == "none" {
 				return fmt.Sprintf("{address: %q}", n.text)
@@ -250,6 +254,21 @@ func (n *node) mapMeant(t reflect.Type) string {
 				return fmt.Sprintf("{%s: %s}", f.key, n.text)
 			}
 			return "" // the first of them is what the map is about
+		}
+	}
+	return ""
+}
+
+// presetMeant returns the entry for a well-known DNS list that is given by its zone, as in Postfix, or by its name.
+// It quotes nothing of text, which may begin with a key.
+func presetMeant(text string) string {
+	text = strings.TrimSuffix(strings.ToLower(text), ".")
+	for _, p := range presets {
+		switch {
+		case p.zone != "" && (text == p.zone || text == p.name):
+			return fmt.Sprintf("{preset: %s}", p.name)
+		case p.keyed != "" && (strings.HasSuffix(text, "."+p.keyed) || text == p.name):
+			return fmt.Sprintf("{preset: %s, key: KEY}", p.name)
 		}
 	}
 	return ""

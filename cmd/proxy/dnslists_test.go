@@ -91,7 +91,11 @@ func TestMistakesWithPresets(t *testing.T) {
 		`{preset: spamhaus-zen, key: ""}`:          `"key" is empty`,
 		"{preset: spamcop, key: s3cr3t}":           "has no keys",
 		"{preset: spamhaus-zen, key: s3cr3t.zen.}": "without the zone",
-		"zen.test": "want a map",
+		"zen.test":                   "want a map",
+		"zen.spamhaus.org":           "write {preset: spamhaus-zen}",
+		"BL.SpamCop.net.":            "write {preset: spamcop}",
+		"dnswl":                      "write {preset: dnswl}",
+		"s3cr3t.zen.dq.spamhaus.net": "write {preset: spamhaus-zen, key: KEY}",
 	} {
 		_, found := assemble.Load(goodConfig(t, "dns_lists: ["+entry+"]\n"))
 		if got := fmt.Sprint(found); len(found) != 1 || !strings.Contains(got, want) || strings.Contains(got, "s3cr3t") {

@@ -192,6 +192,10 @@ func TestMistakes(t *testing.T) {
 		{"    tls: none\n", "    tls: false\n", `9:10: "tls": want none, may, verify, pin, dane, auto, got "false"; nearest "none"`},
 		{"    tls: none\n", "    tls: opportunistic\n", `9:10: "tls": want none, may, verify, pin, dane, auto, got "opportunistic"; nearest "may"`},
 		{"", "rules: {office.macro: {action: bounce}}", `12:32: "action": want reject, defer, tag, divert, quarantine, deliver, discard, got "bounce"; nearest "reject"`},
+		{"", "whitelist: [partner.test]", `12:1: unknown key "whitelist"; nearest "allow"`},
+		{"", "denylist: [spam.test]", `12:1: unknown key "denylist"; nearest "block"`},
+		{"", "dns_lists: zen.spamhaus.org", `12:12: "dns_lists": want a list, got text; write [{preset: spamhaus-zen}]`},
+		{"", "link_lists: [spamcop]", `12:14: "link_lists[0]": want a map, got text`},
 		{"", "shadow: yes", `12:9: "shadow": want true or false, got "yes"; nearest "true"`},
 		{"", "shadow: True", ""},
 
