@@ -137,13 +137,13 @@ func (p *Plan) printFindings(out io.Writer) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "\nhost name\t%s\ndomains\t%s\nmail server\t%s\n", cmp.Or(p.hostname, "none found"), strings.Join(slices.Concat(p.domains, p.subdomains), ", "), cmp.Or(strings.Join(behind, ", "), "none found"))
 	if p.isBehind {
-		fmt.Fprintf(w, "its files\t%d virtual mailboxes, %d aliases; Postfix still checks recipients\n", p.postfix.mailboxes, p.postfix.aliases)
+		fmt.Fprintf(w, "Postfix's tables\t%d virtual mailboxes, %d aliases; Postfix still checks recipients\n", p.postfix.mailboxes, p.postfix.aliases)
 		taken := fmt.Sprintf("%d imported, each for one mailbox", len(p.listAliases()))
 		if p.postfix.hidesAliases {
 			taken = "none imported, as one of Postfix's alias tables cannot be listed; import them under Settings"
 		}
 		fmt.Fprintf(w, "aliases\t%s\n", taken)
-		fmt.Fprintf(w, "forwarding\tto other domains: %d of the addresses; their spam is quarantined instead of tagged\n", len(p.listForwarders()))
+		fmt.Fprintf(w, "forwarding\t%s\n", describeForwarders(len(p.listForwarders())))
 	}
 	fmt.Fprintf(w, "clamd\t%s\nspamd\t%s\n", cmp.Or(p.clamd, clamd), cmp.Or(p.spamd, "none"))
 	fmt.Fprintf(w, "DNS lists\t%s\n", cmp.Or(strings.Join(p.dnsLists, ", "), "none"))
@@ -154,11 +154,21 @@ func (p *Plan) printFindings(out io.Writer) {
 	if p.stores() {
 		fmt.Fprint(w, "fingerprints\tof all mail are stored for 7 days, so that it can be reported after a restart (reports.keep)\n")
 	}
-	fmt.Fprintf(w, "learn from\t%s\ncertificate\t%s\n", cmp.Or(learn, "passing mail"), certificate)
+	fmt.Fprintf(w, "learn from\t%s\ncertificate\t%s\n", cmp.Or(learn, "new mail as it arrives, and users' reports"), certificate)
 	fmt.Fprintf(w, "console\t%s, for %s\n", p.consoleURL(), a.Operator)
 	fmt.Fprintf(w, "time zone\t%s\n", cmp.Or(p.host.findZone(), "UTC"))
 	_ = w.Flush() // nobody could be told
 	printNotes(out, p.notes)
+}
+
+func describeForwarders(n int) string {
+	switch n {
+	case 0:
+		return "no address was found that forwards to another domain"
+	case 1:
+		return "1 address forwards to another domain; its spam is quarantined instead of tagged"
+	}
+	return fmt.Sprintf("%d addresses forward to other domains; their spam is quarantined instead of tagged", n)
 }
 
 func printNotes(out io.Writer, notes []string) {

@@ -279,7 +279,8 @@ func (h *fakeHost) installPostfix(more string) {
 func TestPlanForPostfix(t *testing.T) {
 	h := newHost(t)
 	h.installPostfix("127.0.0.1:10025 inet n - n - - smtpd -o content_filter=\n")
-	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "y.test, mx.y.test, other.test\n", "2 aliases", "other domains: 1 of", "virtual_mailbox_domains that cannot be listed",
+	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "y.test, mx.y.test, other.test\n", "Postfix's tables", "2 aliases", "1 address forwards to another domain",
+		"new mail as it arrives", "virtual_mailbox_domains that cannot be listed",
 		"postconf -Me '127.0.0.1:10035/inet=127.0.0.1:10035 inet n - y - - smtpd -o content_filter=scan -o "+trustSluice+"'\n")
 
 	if _, err := fmt.Sscanf(h.server, "127.0.0.1:%d", &h.PostfixPort); err != nil {
