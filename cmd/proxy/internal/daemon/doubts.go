@@ -61,7 +61,7 @@ func (st *storeStatus) reportEmptyStart(r *report) {
 	var loss, effect string
 	switch {
 	case st.mayLackTenants():
-		loss, effect = "it knows no tenant of the API", "mail for tenants of the API is rejected meanwhile"
+		loss, effect = "any tenants that were added in the console or by the API are missing", "mail for those tenants is rejected meanwhile"
 	case st.site.HasModel():
 		loss, effect = "it knows of no tenants who have turned the language model off in the console", "the model reads their mail meanwhile"
 	case st.expectsData.Load():

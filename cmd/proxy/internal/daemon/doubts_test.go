@@ -375,7 +375,7 @@ func TestEmptyAndEmptiedFolder(t *testing.T) {
 	t.Parallel()
 	s := newStoredSite(t)
 	s.start(0)
-	s.wantIn("empty", s.shown(), "The stores were empty when Sluice started", `reason="empty"} 1`)
+	s.wantIn("empty", s.shown(), "The stores were empty when Sluice started, so any tenants that were added in the console or by the API are missing", `reason="empty"} 1`)
 	s.ask(addShop, "portal")
 	s.wantIn("with a tenant", s.shown(), "!were empty")
 	all, _ := filepath.Glob(s.folder + "/*")
