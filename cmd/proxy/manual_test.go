@@ -337,3 +337,14 @@ func TestRelayRecipeKeepsExemptNetworks(t *testing.T) {
 		}
 	}
 }
+
+// Readers who meet two commands for one act wonder which is right.
+func TestOneCommandSwitchesProtectionOn(t *testing.T) {
+	edit := regexp.MustCompile(`sed -i[^']*'[^']*shadow: true[^']*'`)
+	want := edit.FindString(page(t, "internal/setup/steps.go"))
+	for _, path := range pages(t) {
+		if got := edit.FindString(page(t, path)); got != "" && got != want {
+			t.Errorf("%s has %s, but setup prints %s", path, got, want)
+		}
+	}
+}
