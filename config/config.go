@@ -115,7 +115,7 @@ type Level struct {
 
 	ProtectedNames []ProtectedName `key:"protected_names" doc:"Names that only their owners may show in From. Mail of anybody else with such a name is tagged. Those of all levels apply."`
 	Banned         bannedSection   `key:"banned" doc:"Words and links that incoming mail must not have. Those of all levels apply. See policy.md#ban-words-and-links."`
-	AliasOf        string          `key:"alias_of" doc:"Only for a single domain under domain_settings: another domain of the same organisation, whose addresses stand for the same people. They share settings, lists, quarantine and digest. Nothing is rewritten. See mailboxes.md#alias-domains."`
+	AliasOf        string          `key:"alias_of" doc:"Only for a single domain under domain_settings: another domain of the same tenant, whose addresses stand for the same people. They share settings, lists, quarantine and digest. Nothing is rewritten. See mailboxes.md#alias-domains."`
 	Outgoing       Outgoing        `key:"outgoing" doc:"Settings for outgoing mail. Its sender chooses tenant, domain and mailbox. No setting for incoming mail applies to it."`
 }
 

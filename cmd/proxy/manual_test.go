@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -335,6 +336,17 @@ func TestRelayRecipeKeepsExemptNetworks(t *testing.T) {
 				t.Errorf("%s: %q lacks %s", path, recipe, network)
 			}
 		}
+	}
+}
+
+// Mail for an alias domain bounces unless the domain has a route too.
+func TestAliasDomainGuideAddsTheDomain(t *testing.T) {
+	_, section, _ := strings.Cut(page(t, "../../docs/mailboxes.md"), "\n## Alias domains\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	domains := cmp.Or(regexp.MustCompile(`domains: \[.*?\]`).FindString(section), "domains: [shop.test]")
+	text := strings.Replace(baseConfig, "domains: [y.test]", domains, 1) + codeBlock.FindStringSubmatch(section)[2]
+	if code, out, errs := command(t, text, "check-config", "--strict", "-"); code != exitDone {
+		t.Errorf("exit %d\n%s%s\n%s", code, out, errs, text)
 	}
 }
 
