@@ -1,4 +1,4 @@
-# Alerts for Prometheus; docs/monitoring.md#alerts says what to do about each.
+# Alerts for Prometheus; docs/reference/alerts.md says what to do about each.
 # "promtool test rules *_test.yaml" tests them.
 groups:
   - name: sluice

@@ -67,13 +67,13 @@ func TestAlerts(t *testing.T) {
 	for _, file := range tests {
 		tried.WriteString(page(t, file))
 	}
-	text := page(t, "../../../../docs/monitoring.md")
+	text := page(t, "../../../../docs/reference/alerts.md")
 	for _, alert := range regexp.MustCompile(`alert: (\w+)`).FindAllStringSubmatch(page(t, "../../../../deploy/alerts/sluice.yaml"), -1) {
 		if !strings.Contains(tried.String(), `alertname="`+alert[1]+`"`) {
 			t.Errorf("no test has %s fire", alert[1])
 		}
 		if !strings.Contains(text, "`"+alert[1]+"`") {
-			t.Errorf("docs/monitoring.md has no row for %s", alert[1])
+			t.Errorf("docs/reference/alerts.md has no row for %s", alert[1])
 		}
 	}
 }
