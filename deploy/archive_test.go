@@ -45,7 +45,7 @@ func TestArchiveRunsTheDemo(t *testing.T) {
 	folder := t.TempDir()
 	folder += "/" + runShell(t, folder, `tar xf "$1"/*.tar.gz; ls`, must(packed()))
 	checkInstalled(t, folder+"/sluice", folder)
-	runShell(t, folder, `ls LICENSE docs/install.md systemd/sluice.service systemd/sluice.socket examples/state.conf
+	runShell(t, folder, `ls LICENSE docs/install.md systemd/sluice.service systemd/sluice.socket examples/state.conf examples/sluice-domains
 		ls share/man/man1/sluice.1.gz share/bash-completion/completions/sluice share/zsh/site-functions/_sluice
 		./sluice check-config sluice.yaml
 		./sluice demo --once --listen 127.0.0.1:0`)

@@ -40,10 +40,14 @@ func TestDomainsGuide(t *testing.T) {
 	smtptest.NeedPeer(t, "sqlite3")
 	root := t.TempDir()
 	addr, blocks := startAsSetUp(t, root), guideBlocks(t, "mail-servers/domains.md", "## Domains in SQL or LDAP")
-	paths := strings.NewReplacer("/etc/sluice", root+"/etc/sluice", "/usr/local/sbin", root, "/var/lib/mail", root, "/run/", root+"/")
+	paths := strings.NewReplacer("/etc/sluice", root+"/etc/sluice", "/usr/local/sbin", root, "/var/lib/mail", root, "/run/", root+"/",
+		"/usr/share/doc/sluice/examples", root+"/examples", "editor ", "test -x ")
 	self, _ := os.Executable()
 	writeFile(t, filepath.Join(root, "sluice"), "#!/bin/sh\necho $1 >> calls\ntest ! -e no-$1 && "+asProgram+"=1 exec "+self+` "$@"`)
-	writeFile(t, filepath.Join(root, "sluice-domains"), paths.Replace(blocks[0]))
+	if err := os.Mkdir(root+"/examples", 0o755); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, root+"/examples/sluice-domains", paths.Replace(page(t, "../../deploy/cron/sluice-domains")))
 	_, job, _ := strings.Cut(blocks[3], " root ")
 	for _, c := range []struct {
 		sql, commands string
@@ -51,7 +55,7 @@ func TestDomainsGuide(t *testing.T) {
 		reloads       int
 		domains       string
 	}{
-		{"CREATE TABLE domain (domain, active); INSERT INTO domain VALUES ('y.test', 1), ('a.test', 1), ('b.test', 0)", blocks[2], true, 2, "a.test y.test"},
+		{"CREATE TABLE domain (domain, active); INSERT INTO domain VALUES ('y.test', 1), ('a.test', 1), ('b.test', 0)", blocks[0] + blocks[2], true, 2, "a.test y.test"},
 		{"SELECT 1", job, true, 0, "a.test y.test"},
 		{"UPDATE domain SET active = 1", "touch no-reload; " + job, false, 1, "a.test y.test"},
 		{"SELECT 1", "rm no-reload; " + job, true, 1, "a.test b.test y.test"},

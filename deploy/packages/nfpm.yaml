@@ -44,6 +44,7 @@ contents:
   - {src: systemd/wasm.conf, dst: /usr/share/doc/sluice/examples/wasm.conf}
   - {src: clamd/clamd.conf, dst: /usr/share/doc/sluice/examples/clamd.conf}
   - {src: certbot/sluice, dst: /usr/share/doc/sluice/examples/certbot-hook}
+  - {src: cron/sluice-domains, dst: /usr/share/doc/sluice/examples/sluice-domains}
   - {src: "alerts/*", dst: /usr/share/doc/sluice/examples/alerts/}
   - {src: "dashboards/*", dst: /usr/share/doc/sluice/examples/dashboards/}
 
