@@ -26,10 +26,15 @@ type recipe struct {
 
 const (
 	sales      = "sales@example.test" // "the mailbox" of an answer
+	virus      = "\r\n" + smtptest.VirusMark + "-bad\r\n"
 	newsletter = "List-Unsubscribe: <mailto:leave@partner.test>\r\n\r\nThe meeting is on Monday.\r\n"
 )
 
 func presume(settings string) func(*setUpSite) { return func(s *setUpSite) { s.merge(settings) } }
+
+func addClamd(s *setUpSite) {
+	s.merge(fmt.Sprintf("antivirus: {engines: [{name: clamav, address: %q}]}", smtptest.StartClamd(s.t, literal.EICAR(), "").Addr))
+}
 
 // listRecipes returns the recipes by the beginning of their question.
 func listRecipes() map[string]recipe {
@@ -49,7 +54,8 @@ func listRecipes() map[string]recipe {
 			hit: mails{{content: findEncrypted("zip")}, {content: findEncrypted("PDF")}}, want: `^550 .*encrypted`,
 			spared: mails{{content: takeContent(hostile.Attach("notes.txt", []byte("Monday")))}},
 		},
-		"reject mail that fails SPF": {hit: mails{{client: "192.0.2.200"}}, want: `^550 .*spf_fail`, spared: ordinary},
+		"reject mail that fails SPF":  {hit: mails{{client: "192.0.2.200"}}, want: `^550 .*spf_fail`, spared: ordinary},
+		"reject senders whose domain": {hit: mails{{from: "a@nowhere.test"}}, want: `^550 .*no_domain`, spared: ordinary},
 		"reject mail that spoofs": {
 			hit: mails{{from: "it@example.test"}, {author: "it@example.test"}}, want: `^550 .*auth.own_`,
 			spared: mails{{}, {from: "it@example.test", client: "192.0.2.80"}, {author: "it@example.test", content: "List-Id: <talk.partner.test>\r\n" + newsletter}},
@@ -73,6 +79,10 @@ func listRecipes() map[string]recipe {
 			hit:     mails{{from: "form@example.test", client: "192.0.2.80", isUndated: true}}, want: `^inbox`,
 			spared: mails{{isUndated: true}, {from: "form@example.test", isUndated: true}},
 		},
+		"let good mail through that ClamAV": {
+			prepare: addClamd,
+			hit:     mails{{content: virus}}, want: `^inbox`, spared: mails{{from: "kim@partner.test", content: virus}, {content: program}},
+		},
 		"let one sender address skip": {
 			prepare: presume("greylist: {delay: 30m}"),
 			hit:     mails{{subject: "bargain", triesOnce: true}}, want: `^junk`, spared: mails{{from: "kim@partner.test", subject: "bargain", triesOnce: true}},
@@ -86,11 +96,9 @@ func listRecipes() map[string]recipe {
 		"only tag spam":           {hit: mails{{subject: "jackpot"}}, want: `^junk`, spared: ordinary},
 		"quarantine high-scoring": {hit: mails{{subject: "jackpot"}}, want: `^quarantined`, spared: mails{{}, {subject: "bargain"}}},
 		"quarantine viruses": {
-			prepare: func(s *setUpSite) {
-				s.merge(fmt.Sprintf("antivirus: {engines: [{name: clamav, address: %q}]}", smtptest.StartClamd(s.t, literal.EICAR(), "").Addr))
-			},
-			follow: func(s *setUpSite, _ string) { s.merge(guideBlocks(s.t, "scanners.md", "## Quarantine viruses")[0]) },
-			hit:    mails{{content: "\r\n" + smtptest.VirusMark + "-bad\r\n"}}, want: `^quarantined`, spared: mails{{}, {content: program}},
+			prepare: addClamd,
+			follow:  func(s *setUpSite, _ string) { s.merge(guideBlocks(s.t, "scanners.md", "## Quarantine viruses")[0]) },
+			hit:     mails{{content: virus}}, want: `^quarantined`, spared: mails{{}, {content: program}},
 		},
 		"quarantine banned": {hit: mails{{content: program}}, want: `^quarantined`, spared: ordinary},
 
@@ -110,7 +118,7 @@ func listRecipes() map[string]recipe {
 // untried has the answers with a setting that does not change what happens to incoming mail.
 var untried = []string{
 	"move spam to the Junk", "send a mailbox's quarantine notices", "turn digests off", "keep quarantined mail longer",
-	"enforce TLS to a partner", "see real addresses", "see subjects", "count messages per mailbox",
+	"enforce TLS to a partner", "see real addresses", "see subjects", "count messages per mailbox", "change the sender of digests", "send only by IPv4",
 }
 
 // The answers of questions.md do what they say in the file that setup writes.
