@@ -5,11 +5,14 @@ SHELL    := bash
 FUZZTIME ?= 60s
 PREFIX   ?= /usr/local
 
-.PHONY: build install uninstall packages demo quick test slow race race-compile peers integration vet lint api bench fuzz ledger pods upgrade costs thunderbird pictures
+.PHONY: help build install uninstall packages demo quick test slow race race-compile peers integration vet lint api bench fuzz ledger pods upgrade costs thunderbird pictures
 
 build: ## the one binary, static
 	export CGO_ENABLED=0; version=$$(GOOS= GOARCH= go run -trimpath ./internal/version/describe) && \
 	go build -trimpath -ldflags "-X main.version=v$$version" -o proxy ./cmd/proxy
+
+help: ## this list
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # The binary of "make build" may be for another architecture, so it cannot print these files itself.
 PRINT_USAGE := CGO_ENABLED=0 GOOS= GOARCH= go run -trimpath -buildvcs=false ./cmd/proxy commands --format

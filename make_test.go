@@ -70,6 +70,23 @@ func TestMakeDemoShowsProgress(t *testing.T) {
 	c.want(".ci/demo --once", 1, begin+`(?s:.*)undefined: missing\n`)
 }
 
+func TestMakeHelpListsEveryTarget(t *testing.T) {
+	smtptest.Long(t)
+	makefile, err := os.ReadFile("Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	help, err := exec.Command("make", "help").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for target := range strings.FieldsSeq(string(regexp.MustCompile(`\.PHONY:(.*)`).FindSubmatch(makefile)[1])) {
+		if !regexp.MustCompile(`(?m)^` + target + ` +\S`).Match(help) {
+			t.Errorf("%s is not listed: end its line with ## and what it does", target)
+		}
+	}
+}
+
 func TestMakeNamesTheGoThatItNeeds(t *testing.T) {
 	c := newCheckout(t)
 	c.want("mkdir tools && ln -s $(type -P bash dirname grep sed sort) tools", 0, "")
