@@ -1,4 +1,5 @@
 // Package manual tells people where to find the pages of the manual that the program's sentences name.
+// Commands, mail and the API name a file, and the console links to its own copy. The packages below render and search that.
 package manual
 
 import (
@@ -6,8 +7,11 @@ import (
 	"regexp"
 )
 
-// Folder is where the packages install the manual. The image has none.
+// Folder is where the packages install the manual. The image has only the console's copy.
 const Folder = "/usr/share/doc/sluice/docs"
+
+// inArchive follows a reference on a host without that folder.
+const inArchive = " in Sluice's release archive"
 
 var reference = regexp.MustCompile(`(^|[ (])docs(/[a-z/-]+\.md(?:#[a-z0-9-]+)?)`)
 
@@ -21,5 +25,5 @@ func rewriteReferences(text string, isInstalled bool) string {
 	if isInstalled {
 		return reference.ReplaceAllString(text, "${1}"+Folder+"${2}")
 	}
-	return reference.ReplaceAllString(text, "${0} in Sluice's release archive")
+	return reference.ReplaceAllString(text, "${0}"+inArchive)
 }
