@@ -1,4 +1,4 @@
-// Package sluice is the map of the program; it holds no code.
+// Package sluice is the map of the program; it holds only the files of the manual.
 //
 // Sluice is a stateless, zero-disk SMTP filtering proxy. A message enters in
 // cmd/proxy's listeners, is read by a session of stream, is looked at by the

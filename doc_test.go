@@ -92,7 +92,7 @@ func TestLayers(t *testing.T) {
 
 // consoleParts has, for each package below console/internal, the others that it may import besides web.
 var consoleParts = [][2]string{
-	{"web", ""}, {"imports", ""}, {"signin", ""}, {"overview", ""}, {"reports", ""}, {"heldmail", "reports"},
+	{"web", ""}, {"imports", ""}, {"signin", ""}, {"overview", ""}, {"help", ""}, {"reports", ""}, {"heldmail", "reports"},
 	{"settings", "imports reports heldmail"}, {"tenants", "imports heldmail settings"}, {"mail", "reports heldmail"}, {"status", "overview mail"},
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sluice/console/internal/heldmail"
+	"sluice/console/internal/help"
 	"sluice/console/internal/imports"
 	"sluice/console/internal/mail"
 	"sluice/console/internal/overview"
@@ -58,7 +59,7 @@ func (c *Console) connect() {
 	c.tenants = tenants.New(c.core, c.settings, c.held)
 	c.subjects = []web.Subject{
 		c.signin.Subject(), mail.New(c.core, reported, c.held).Subject(), c.held.Subject(), reported.Subject(), c.settings.Subject(), imports.Subject,
-		c.tenants.Subject(), overview.New(c.core).Subject(), c.status.Subject(), c.core.Rights.Chooser(), openAPISubject,
+		c.tenants.Subject(), overview.New(c.core).Subject(), c.status.Subject(), help.New(c.core).Subject(), c.core.Rights.Chooser(), openAPISubject,
 	}
 	c.handler = web.NewHandler(c.core, c.subjects...)
 }

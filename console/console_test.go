@@ -18,6 +18,7 @@ func TestPagesAnswer(t *testing.T) {
 	people := []*visitor{w.stranger(), w.as("user", "ann@school.test"), w.as("user", "it@school.test"), w.as("operator", "")}
 	shown := map[string]bool{"restore": true, "erase": true} // these need a vault: TestRestoreInSteps, TestErase
 	shown["alias-domain"] = true                             // TestEveryChangeByEveryRoleAndWay
+	shown["manual"] = true                                   // TestOnlyOperatorsGetTheManual
 	shown["mailbox-removal"] = true                          // TestPageOfMailboxes
 	for _, c := range []struct {
 		page, path, text string

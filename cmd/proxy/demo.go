@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"sluice"
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/daemon"
 	"sluice/cmd/proxy/internal/demo"
@@ -260,7 +261,7 @@ func startDemoProxy(ctx context.Context, conf string, key *signing.Key, o daemon
 	loaded.Stores[0].URL = demoStoreURL
 	loaded.Relay.DKIM = []config.SigningKey{{}}
 	loaded.Keyring = signing.NewKeyring([]*signing.Key{key}, loaded.Policy.HolderOf, func() signing.Resolver { return dns.New(loaded.DNSSettings()) })
-	o.Source, o.Version = src, build().Version
+	o.Source, o.Version, o.Manual = src, build().Version, sluice.Manual
 	o.OpenStore = func(c *config.Store) (store.Store, error) { return memstore.New(c.Name, demoRoom), nil }
 	p, err := daemon.New(ctx, loaded, o)
 	if err != nil {

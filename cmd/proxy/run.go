@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 
+	"sluice"
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/daemon"
 )
@@ -24,7 +25,7 @@ func (c *runCommand) serve(a *app, signals chan os.Signal) error {
 		fmt.Fprintln(a.stderr, daemon.Anonymous(errs)) // a service manager logs it
 		return exitCode(exitFailed)
 	}
-	p, err := daemon.New(a.ctx, conf, daemon.Options{Source: src, Log: a.stdout, Version: build().Version, Signals: signals})
+	p, err := daemon.New(a.ctx, conf, daemon.Options{Source: src, Log: a.stdout, Version: build().Version, Manual: sluice.Manual, Signals: signals})
 	if err != nil {
 		return err
 	}

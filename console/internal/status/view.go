@@ -1,6 +1,7 @@
 package status
 
 import (
+	"html/template"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,6 +41,7 @@ type cause struct {
 	web.Problem
 	When         string // it began; "" if that is unknown, or the headline or its text says it
 	Consequences []web.Problem
+	View         *web.View // for links into the manual
 }
 
 func (c cause) Page() *problem.Page { return problem.Problem(c.Problem).Page() }
@@ -50,7 +52,7 @@ func (v *view) Causes(all []web.Problem) (page struct{ Shown, More []cause }) {
 	for _, p := range all {
 		if last := len(causes) - 1; p.Cause != "" && last >= 0 {
 			causes[last].Consequences = append(causes[last].Consequences, p)
-		} else if causes = append(causes, cause{Problem: p}); !p.Since.IsZero() && p.Severity != problem.Advice && p.Severity != problem.Waiting && !strings.Contains(p.What, " since ") {
+		} else if causes = append(causes, cause{Problem: p, View: v.View}); !p.Since.IsZero() && p.Severity != problem.Advice && p.Severity != problem.Waiting && !strings.Contains(p.What, " since ") {
 			causes[last+1].When = v.When(p.Since)
 		}
 	}
@@ -76,7 +78,8 @@ func (v *view) Refusals(s web.Status) string {
 	return problem.DescribeRefusals(web.ListProblems(s), s.Mail)
 }
 
-func (v *view) Locate(text string) string { return manual.Locate(text) }
+// Locate is Cite for the texts that do not yet say where the manual is, as those of problems do.
+func (v *view) Locate(text string) template.HTML { return v.Cite(manual.Locate(text)) }
 
 // ToDo says how many problems there are. Advice is none.
 func (v *view) ToDo(s web.Status) string {

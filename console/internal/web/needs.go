@@ -3,6 +3,7 @@ package web
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"iter"
 	"slices"
 	"strings"
@@ -69,6 +70,7 @@ func adaptSite(site Site, plain plainSite) backend.Site[Tenant, DNSRecord] {
 		as[backend.Reports](site, plain),
 		as[backend.LanguageModel](site, plain),
 		as[backend.Health](site, plain),
+		as[backend.Documented](site, plain),
 		quarantine.SharedBy(site),
 	})
 }
@@ -104,6 +106,7 @@ type adaptedSite struct {
 	backend.Reports
 	backend.LanguageModel
 	backend.Health
+	backend.Documented
 	isShared func(domain string) bool
 }
 
@@ -125,6 +128,7 @@ func (plainSite) Trail() *audit.Trail                          { return nil }
 func (plainSite) Counter() *stats.Counter                      { return nil }
 func (plainSite) Incomplete() bool                             { return false }
 func (plainSite) RelaysTo(string) bool                         { return false }
+func (plainSite) Manual() fs.FS                                { return nil }
 func (plainSite) Sender() string                               { return "" }
 func (plainSite) KeepsCopies(string) bool                      { return false }
 func (plainSite) Spools(string) bool                           { return false }

@@ -128,6 +128,7 @@ func (c *server) answer(e *Endpoint, w http.ResponseWriter, r *http.Request, asJ
 	c.log.logRefusedRequest(e, q, err)
 	to, redirects := result.(Redirect)
 	file, downloads := result.(Download)
+	shown, isFile := result.(File)
 	page := e.Page
 	if own, is := result.(ownTemplate); is {
 		page = own.Template()
@@ -145,6 +146,8 @@ func (c *server) answer(e *Endpoint, w http.ResponseWriter, r *http.Request, asJ
 		Redirect(q.withScope(string(to))).write(w, r)
 	case downloads:
 		file.write(c, q)
+	case isFile:
+		shown.write(w)
 	case asJSON:
 		writeJSON(w, http.StatusOK, result)
 	default:

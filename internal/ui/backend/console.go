@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"io/fs"
 	"iter"
 	"time"
 
@@ -45,6 +46,7 @@ type Site[Tenant, DNSRecord any] interface {
 	Reports
 	LanguageModel
 	Health
+	Documented
 	// IsShared reports whether anybody can get an address at a domain.
 	IsShared(domain string) bool
 }
@@ -186,6 +188,12 @@ type Holders interface {
 type Partial interface {
 	// Incomplete reports whether no store and no other pod has delivered them yet.
 	Incomplete() bool
+}
+
+// Documented carries the manual.
+type Documented interface {
+	// Manual returns its files under their names in the source tree, or nil if the program has none.
+	Manual() fs.FS
 }
 
 // Relay sends the console's own mail to foreign domains.

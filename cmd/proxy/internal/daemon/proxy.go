@@ -8,6 +8,7 @@ package daemon
 import (
 	"context"
 	"io"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"os"
@@ -35,6 +36,7 @@ type Options struct {
 	Source  config.Source // from which a reload reads
 	Log     io.Writer
 	Version string
+	Manual  fs.FS          // for the console; nil: it shows none
 	Signals chan os.Signal // from CatchSignals; nil: Serve catches them
 
 	// Now is the machine's clock, as far as stored data depends on it. Nil means time.Now.

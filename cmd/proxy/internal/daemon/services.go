@@ -94,7 +94,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 	mailer := &staffMailer{site: here, server: server, log: log}
 	here.Parts = site.Parts{
 		Log: log, Resolver: resolver, Server: server, Guard: guard, Counter: counter, Issuers: issuers,
-		Trail: newTrail(conf, p.lines, here, recorder.log), ConfigFile: locateFile(p.options.Source),
+		Trail: newTrail(conf, p.lines, here, recorder.log), ConfigFile: locateFile(p.options.Source), Manual: p.options.Manual,
 		Status: p.status.gatherStatus, SearchMail: mail.Search, Ordered: certificates.ordered,
 		Commanded: lists.listForConsole, BeginLesson: teacher.beginUploadedLesson, SendSampleDigest: checklist.sendSampleDigest,
 		LatestProblems: latest.list, LastHour: latest.countLastHour, HasDelivered: flow.hasDelivered, CountWaiting: shelving.countWaiting,

@@ -12,6 +12,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/hex"
+	"io/fs"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -82,6 +83,7 @@ type Parts struct {
 	Trail       *audit.Trail
 	Reports     *backend.ReportDesk // nil: fingerprints are off
 	ConfigFile  string              // as in backend.Installation
+	Manual      fs.FS               // as in backend.Documented
 
 	// Status asks all pods how they are.
 	Status func(context.Context) console.Status
@@ -105,6 +107,9 @@ type Parts struct {
 	// Renewed is called when people's changes have replaced a State. It must not call Use, Renew or Refresh.
 	Renewed func(old, next *State)
 }
+
+// Manual implements backend.Documented.
+func (s *Site) Manual() fs.FS { return s.Parts.Manual }
 
 // A Server asks mail servers whether they take a recipient. *stream.Server implements it.
 type Server interface {

@@ -1,0 +1,85 @@
+package web
+
+import (
+	"html/template"
+	"strings"
+
+	"sluice/internal/problem"
+	"sluice/internal/ui/manual"
+)
+
+// guides has the console's pages by the first part of their paths, each with the place in the manual that explains it.
+var guides = map[string]string{
+	"/overview":    "console#see-what-was-stopped",
+	"/usage":       "tenants#billing",
+	"/mail":        "console#review-a-days-mail",
+	"/quarantine":  "quarantine#release-a-false-positive",
+	"/waiting":     "quarantine#spool-mail-while-your-server-is-down",
+	"/copies":      "quarantine#restore-delivered-mail",
+	"/vault":       "quarantine#erase-a-persons-mail",
+	ReportsPath:    "training#report-spam",
+	"/lists":       "policy#allow-and-block-lists",
+	"/settings":    "policy#thresholds-and-rules",
+	RulesPath:      "policy#rules-in-the-console",
+	LearningPath:   "training#upload-in-the-console",
+	MailboxesPath:  "mailboxes#the-list-of-mailboxes",
+	TenantsPath:    "tenants#see-how-tenants-are",
+	"/domains":     "tenants#dns-records-of-a-domain",
+	"/suspensions": "outgoing#when-a-sender-is-suspended",
+	"/changes":     "console#for-admins",
+	"/status":      "monitoring#the-headline",
+	ChecklistPath:  "console#the-checklist",
+	ProtectionPath: "install#end-shadow-mode",
+	chooserPath:    "console#choose-whose-pages-you-see",
+	FactorPath:     "console#second-factor",
+	"/sign-outs":   "console#sign-somebody-out",
+}
+
+// FindGuide returns the path of the guide for a page such as "/lists", or "".
+func FindGuide(page string) string {
+	if guides[page] == "" {
+		return ""
+	}
+	return manual.Root + "/" + guides[page]
+}
+
+// hasManual reports whether the reader can open the manual.
+func (v *View) hasManual() bool {
+	return v.Call.Who.Highest() >= Operator && v.server.site.Manual() != nil
+}
+
+// ListHelp returns the menu's links into the manual, if the reader can open it.
+func (v *View) ListHelp() []NavItem {
+	if !v.hasManual() {
+		return nil
+	}
+	items := []NavItem{{v.Call.withScope(manual.Root), "Manual", v.Page() == manual.Root}}
+	if guide := FindGuide(v.Page()); guide != "" {
+		items = append(items, NavItem{Path: v.Call.withScope(guide), Name: "Help for this page"})
+	}
+	return items
+}
+
+// Cite returns a text in which each reference such as "docs/backup.md" is a link, if the reader can open the manual.
+func (v *View) Cite(text string) template.HTML {
+	if !v.hasManual() {
+		return template.HTML(template.HTMLEscapeString(text))
+	}
+	var out strings.Builder
+	for _, part := range manual.SplitCitations(v.server.site.Manual(), text) {
+		if part.Path == "" {
+			out.WriteString(template.HTMLEscapeString(part.Text))
+		} else {
+			out.WriteString(string(anchor(part.Path, part.Text)))
+		}
+	}
+	return template.HTML(out.String())
+}
+
+// FindEntry returns the path of a problem's row in the manual, or "" if the reader cannot open it.
+func (v *View) FindEntry(code problem.Code) string {
+	if !v.hasManual() || code == "" {
+		return ""
+	}
+	return manual.MakePath(manual.ProblemsFile, manual.MakeRowAnchor(string(code)))
+}

@@ -1,0 +1,9 @@
+package sluice
+
+import "embed"
+
+// Manual has the pages and pictures that the console shows, under their names in the source tree. Only cmd/proxy imports
+// it, so that a change to a page rebuilds no other package.
+//
+//go:embed docs README.md UPGRADING.md CHANGELOG.md SECURITY.md bench/README.md
+var Manual embed.FS
