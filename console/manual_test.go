@@ -115,6 +115,13 @@ func TestQueryStaysTextAndHasALimit(t *testing.T) {
 	}
 }
 
+func TestURLThatIsTooLongIsNotRepeated(t *testing.T) {
+	answer := newWorldWithManual(t).as("operator", "").get("/manual?q=" + strings.Repeat("a", web.MaxURL))
+	if size := answer.Body.Len(); answer.Code != http.StatusRequestURITooLong || size > web.MaxURL {
+		t.Errorf("%d, with %d bytes", answer.Code, size)
+	}
+}
+
 func TestPicturesKeepTheirTypeAndRunNothing(t *testing.T) {
 	operator := newWorldWithManual(t).as("operator", "")
 	header := operator.get("/manual/pictures/status.png").Header()

@@ -151,6 +151,9 @@ func (v *View) Languages() []LanguageLink {
 	if v.Call.Method == http.MethodPost && v.Page() != "/login" && v.Page() != "/q" {
 		return nil
 	}
+	if len(v.Call.URL.RawQuery) > MaxURL { // each link would repeat it, and be refused too
+		return nil
+	}
 	return v.LinkLanguages("language", v.menu)
 }
 
