@@ -45,6 +45,7 @@ func TestPictures(t *testing.T) {
 		t.Skip("long: make pictures")
 	}
 	w := newWorld(t)
+	w.setSite(documentedSite{wholeSiteOf(w.Console)})
 	w.fillWeek()
 	w.fill()
 	w.fillCloseCalls()

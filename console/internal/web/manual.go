@@ -19,7 +19,7 @@ var guides = map[string]string{
 	"/vault":       "quarantine#erase-a-persons-mail",
 	ReportsPath:    "training#report-spam",
 	"/lists":       "policy#allow-and-block-lists",
-	"/settings":    "policy#thresholds-and-rules",
+	"/settings":    "console#for-admins",
 	RulesPath:      "policy#rules-in-the-console",
 	LearningPath:   "training#upload-in-the-console",
 	MailboxesPath:  "mailboxes#the-list-of-mailboxes",
