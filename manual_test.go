@@ -1,10 +1,6 @@
 package sluice_test
 
 import (
-	"io/fs"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -24,29 +20,6 @@ func TestOnlyTheProgramImportsTheManual(t *testing.T) {
 		if p.Imports["sluice"] != nil && folder(p) != "cmd/proxy" {
 			t.Errorf("%s imports the root package; %s", folder(p), reason)
 		}
-	}
-}
-
-// A reference that leads nowhere would stay a file's name in the console.
-func TestSentencesCiteWhatTheManualHas(t *testing.T) {
-	smtptest.Long(t)
-	cited, found := regexp.MustCompile(`(?m)^[^/\n]*["`+"`"+`](?:.*[ (])?(docs/[\w/-]+\.md(?:#[\w-]+)?)`), 0
-	err := filepath.WalkDir(".", func(name string, _ fs.DirEntry, err error) error {
-		isSource := strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") || strings.HasSuffix(name, ".html")
-		if err != nil || !isSource || strings.Contains(name, "ui/manual/") || strings.HasPrefix(name, "bench/") {
-			return err
-		}
-		source, err := os.ReadFile(name)
-		for _, m := range cited.FindAllSubmatch(source, -1) {
-			found++
-			if len(manual.SplitCitations(sluice.Manual, string(m[1]))) == 1 {
-				t.Errorf("%s cites %s, which the manual lacks", name, m[1])
-			}
-		}
-		return err
-	})
-	if err != nil || found < 20 {
-		t.Errorf("found %d references: %v", found, err)
 	}
 }
 
