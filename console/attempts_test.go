@@ -102,6 +102,10 @@ func TestReleasedMailIsOneRow(t *testing.T) {
 	done := w.attempt("bo@new.test", 2, "delivered", release, ann)
 	wantTexts(t, text(it.get("/mail?from=new.test")), []string{done, "<td>11.3", "All <b>1</b>"}, failed, `data-id="`+came)
 	wantTexts(t, text(it.get("/mail/"+came)), []string{"It has been released since.", failed, done}, "Decide about this message")
+	for _, path := range []string{"/mail/" + done, "/mail?open=" + done} {
+		words := readText(findView(t, text(it.get(path))))
+		wantTexts(t, words, []string{"Delivered Released from quarantine.", "Why 11.3 points", "Message id " + done})
+	}
 	if it.press("/mail", "as", "spam", "id", done); w.site.reports.FindReview(came) == nil {
 		t.Error("the report is not about the message as it came")
 	}

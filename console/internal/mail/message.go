@@ -45,6 +45,11 @@ func (v *view) ViewStory(s *story) *messageView {
 	}
 	row := v.pages.rowOfOutcome(v.Call, s.Outcome)
 	v.pages.addJudgement(v.Call.Who, row)
+	if row.outcome != s.Outcome { // it has left the vault, and the row has the findings of its arrival
+		whole := v.pages.tellStory(v.Call, row.outcome)
+		whole.Saved, whole.Report = s.Saved, s.Report
+		s = whole
+	}
 	return v.pages.viewForStaff(v.Call, row, s)
 }
 

@@ -102,6 +102,7 @@ func (v *view) tellFuture(h quarantine.Held) (all []string) {
 func (v *view) tellPart(m *messageView, s *story) verdict {
 	l, row := v.Language(), &tableRow{Message: s.Message}
 	row.Phishing = false // the view warns once, for all parts
+	row.released = row.released || m.released
 	head, then := s.nameEnding(), s.Then()
 	switch {
 	case row.isSentOn():

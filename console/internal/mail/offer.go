@@ -11,6 +11,7 @@ import (
 // An offer has all that a reader is offered for a message, in the order in which its view shows it.
 type offer struct {
 	Main, More []*action
+	IsMoreOpen bool // it has the answer whose language the reader has just chosen
 	// Sender has the changes of lists, which staff find folded under SenderFold.
 	Sender     []*action
 	SenderFold string
@@ -41,6 +42,7 @@ func (v *view) ChooseActions(m *messageView) offer {
 		can.undo, can.files, can.appeal, can.answer, can.forward), isMain)
 	for _, a := range o.More {
 		a.IsGuarded = len(a.Customers) > 0
+		o.IsMoreOpen = o.IsMoreOpen || a == can.answer && v.Asked("answer") != ""
 	}
 	if isMain(can.allow) || can.allow == nil {
 		can.allow, o.SenderFold = nil, v.Language().Text("Block")
