@@ -14,6 +14,7 @@ import (
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/reported"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/manual"
 	"sluice/reports"
 )
 
@@ -119,8 +120,7 @@ func TestDocumentationLinks(t *testing.T) {
 // headings returns the anchors of a page's headings.
 func headings(text string) (names []string) {
 	for _, m := range regexp.MustCompile("(?m)^#+ (.*)$").FindAllStringSubmatch(text, -1) {
-		name := regexp.MustCompile("[^a-z0-9_ -]").ReplaceAllString(strings.ToLower(m[1]), "")
-		names = append(names, strings.ReplaceAll(name, " ", "-"))
+		names = append(names, manual.MakeAnchor(m[1]))
 	}
 	return names
 }
