@@ -212,6 +212,7 @@ func TestViewsKeepOneOrderAndOnlyOneHasContent(t *testing.T) {
 				t.Fatalf("%s: %q is missing, or too early", place, part)
 			}
 		}
+		wantTexts(t, page, []string{"Times are in"})
 		isRead := place == "stored"
 		if strings.Contains(page, lighthouse) != isRead || (len(w.book.Of(ann, settings.Read)) > 0) != isRead {
 			t.Errorf("%s: the text, or the record of its reading, is wrong", place)

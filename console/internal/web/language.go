@@ -167,4 +167,4 @@ func (v *View) LinkLanguages(parameter string, here *language.Language) (all []L
 }
 
 // ShowsTimes reports whether the foot of the page names its time zone.
-func (v *View) ShowsTimes() bool { return v.hasTimes }
+func (v *View) ShowsTimes() bool { return *v.hasTimes }

@@ -29,11 +29,11 @@ type View struct {
 	reader     string             // the owner whose language, brand and time zone the page has
 	lang, menu *language.Language // of the content, and of header and footer
 	look       *look              // nil: not yet looked up
-	hasTimes   bool               // a time of day was written
+	hasTimes   *bool              // a time of day was written, also by a copy of the View for a part of the page
 }
 
 func (c *server) newView(q *Call, page string, data any) *View {
-	v := &View{Data: data, Offer: c.sessions.offerIssuer(q), Call: q, server: c, reader: ReaderOf(q, data)}
+	v := &View{Data: data, Offer: c.sessions.offerIssuer(q), Call: q, server: c, reader: ReaderOf(q, data), hasTimes: new(bool)}
 	v.speak(page)
 	v.Now = c.conf.Now().In(cmp.Or(v.tenant().Zone, time.UTC))
 	return v
@@ -70,7 +70,7 @@ func (v *View) Static(name string) string { return Static(name) }
 
 // Clock returns the time of day.
 func (v *View) Clock(t time.Time) string {
-	v.hasTimes = true
+	*v.hasTimes = true
 	return t.In(v.Now.Location()).Format("15:04")
 }
 
