@@ -103,8 +103,11 @@ func TestReleasedMailIsOneRow(t *testing.T) {
 	wantTexts(t, text(it.get("/mail?from=new.test")), []string{done, "<td>11.3", "All <b>1</b>"}, failed, `data-id="`+came)
 	wantTexts(t, text(it.get("/mail/"+came)), []string{"It has been released since.", failed, done}, "Decide about this message")
 	for _, path := range []string{"/mail/" + done, "/mail?open=" + done} {
-		words := readText(findView(t, text(it.get(path))))
-		wantTexts(t, words, []string{"Delivered Released from quarantine.", "Why 11.3 points", "Message id " + done})
+		view := findView(t, text(it.get(path)))
+		wantTexts(t, readText(view), []string{"Delivered Released from quarantine. The mail server has accepted it.", "Why 11.3 points", "Message id " + done})
+		if shown := listShown(view); !slices.Equal(shown, []string{"Report as spam"}) {
+			t.Errorf("%s shows %q", path, shown)
+		}
 	}
 	if it.press("/mail", "as", "spam", "id", done); w.site.reports.FindReview(came) == nil {
 		t.Error("the report is not about the message as it came")

@@ -20,7 +20,7 @@ func TestMessageViewsInChromium(t *testing.T) {
 		for place, path := range s.listViews(true) {
 			name := s.name + "-" + place
 			if slices.Contains([]string{
-				"phishing-pane", "phishing-stored", "unproven-pane", "banned-file-page", "campaign-page", "customer-pane", "virus-for-tom-page",
+				"phishing-pane", "phishing-stored", "unproven-pane", "banned-file-page", "campaign-page", "customer-pane", "mixed-pane",
 				"large-page", "judged-pane", "copy-stored", "outgoing-pane",
 			}, name) {
 				all = append(all, screen{"message-" + name, "operator", "", path, ""})
@@ -46,7 +46,7 @@ func TestKeyShowsAFoldedWarningFirstInChromium(t *testing.T) {
 	w.serve()
 	ctx := browse(t)
 	open := func(name string) (id string) {
-		id = states[slices.IndexFunc(states, func(s messageState) bool { return s.name == name })].id
+		id = findState(states, name).id
 		w.visit(t, ctx, 1440, 900, "/mail?open="+id)
 		return id
 	}
@@ -90,21 +90,39 @@ func TestSendersDomainsAreWholeInChromium(t *testing.T) {
 	}
 	w.serve()
 	ctx := browse(t)
-	const listWhole = `[...document.querySelectorAll(".from span span")].filter(domain => {
+	const listWhole = `[...document.querySelectorAll(".from")].filter(domain => {
 		const cell = domain.closest("td").getBoundingClientRect(), text = document.createRange();
 		text.selectNodeContents(domain);
 		return [...text.getClientRects()].every(r => r.left >= cell.left && r.right <= cell.right && r.bottom <= cell.bottom);
-	}).map(domain => domain.innerText)`
+	}).map(domain => domain.innerText.split("@")[1])`
 	for _, c := range []struct {
 		width int64
 		path  string
 	}{{1440, "/mail"}, {1440, "/mail?open=4F4HGT0NQ0YZ0.1"}, {900, "/mail"}, {390, "/mail"}} {
 		w.visit(t, ctx, c.width, 900, c.path)
+		if !see[bool](t, ctx, `find("notifications@forge.test")`) {
+			t.Errorf("%s at %d: the browser does not find an address", c.path, c.width)
+		}
 		whole := see[[]string](t, ctx, listWhole)
 		for _, from := range senders {
 			if _, domain, _ := strings.Cut(from, "@"); !slices.Contains(whole, domain) {
 				t.Errorf("%s at %d cuts off %s", c.path, c.width, domain)
 			}
+		}
+	}
+}
+
+func TestLongDomainsLeaveFifteenRowsInChromium(t *testing.T) {
+	w := newWorld(t)
+	for i := range 20 {
+		w.ring.Add(outcome(0, fmt.Sprintf("4F4HGT0NQ0Y%02d.1", i), "delivered", "frequent.flyer.news@email.partner-airlines-group.test", ann))
+	}
+	w.serve()
+	ctx := browse(t)
+	for _, path := range []string{"/mail", "/mail?open=4F4HGT0NQ0Y19.1"} {
+		w.visit(t, ctx, 1440, 900, path)
+		if got := see[int](t, ctx, `[...document.querySelectorAll(".rows tbody tr")].filter(r => r.getBoundingClientRect().bottom <= innerHeight).length`); got < 15 {
+			t.Errorf("%s: %d whole rows", path, got)
 		}
 	}
 }

@@ -52,14 +52,15 @@ func readViews(t *testing.T, w *stocked, states []messageState, look func(state,
 // shownActions has what is seen at once. Staff see the same in all places. The helpdesk, which may not delete here, and
 // operators see what admins see, unless the row says otherwise. A user has the page of the story, and that of a stored message.
 var shownActions = map[string]struct{ admin, helpdesk, operator, userPage, userStored string }{
-	"delivered": {admin: "Report as spam", userPage: "Report as spam, Not spam, Allow this sender, Block this sender"},
-	"tagged":    {admin: "Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
-	"customer":  {admin: "Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
-	"shadow":    {admin: "Allow this sender, Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
-	"spooled":   {admin: "Report as spam, Answer the sender", userPage: "Report as spam, Not spam, Block this sender"},
-	"deferred":  {admin: "Answer the sender", userPage: "Block this sender"},
-	"retried":   {admin: "Show the later attempt*", userPage: "Show the later attempt*, Block this sender"},
-	"judged":    {admin: "Undo", operator: "Undo, Reject its copies…", userPage: "Report as spam, Not spam, Allow this sender, Block this sender"},
+	"delivered":       {admin: "Report as spam", userPage: "Report as spam, Not spam, Allow this sender, Block this sender"},
+	"tagged":          {admin: "Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
+	"customer":        {admin: "Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
+	"shadow":          {admin: "Allow this sender, Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
+	"shadow-phishing": {admin: "Report as spam*, Not spam", userPage: "For me, Report as spam, Not spam, Block this sender"},
+	"spooled":         {admin: "Report as spam, Answer the sender", userPage: "Report as spam, Not spam, Block this sender"},
+	"deferred":        {admin: "Answer the sender", userPage: "Block this sender"},
+	"retried":         {admin: "Show the later attempt*", userPage: "Show the later attempt*, Block this sender"},
+	"judged":          {admin: "Undo", operator: "Undo, Reject its copies…", userPage: "Report as spam, Not spam, Allow this sender, Block this sender"},
 
 	"rejected": {
 		admin:    "Allow this sender, Answer the sender",
@@ -93,10 +94,10 @@ var shownActions = map[string]struct{ admin, helpdesk, operator, userPage, userS
 	"scanner": {
 		admin: "Report as spam*, Delete", helpdesk: "Report as spam*", userPage: userOnlyDecides, userStored: "Delete*, Block this sender, Ask for this message",
 	},
-	"virus-for-tom": {admin: "Report as spam*, Delete", helpdesk: "Report as spam*", userPage: userDecides, userStored: userDelivers},
-	"released":      {admin: "Undo", userPage: userDecides, userStored: "Delete it here"},
-	"on-its-way":    {admin: "Undo", userPage: userDecides, userStored: userDelivers},
-	"deleted":       {admin: "Undo", userPage: userDecides},
+	"mixed":      {admin: "Report as spam*, Delete", helpdesk: "Report as spam*", userPage: userDecides, userStored: userDelivers},
+	"released":   {admin: "Undo", userPage: userDecides, userStored: "Delete it here"},
+	"on-its-way": {admin: "Undo", userPage: userDecides, userStored: userDelivers},
+	"deleted":    {admin: "Undo", userPage: userDecides},
 
 	"outgoing": {},
 	"copy":     {admin: "Restore*, Delete it here", helpdesk: "Restore*", userStored: "Restore to my inbox*"},
@@ -117,7 +118,7 @@ func TestEachRoleIsOfferedWhatTheStateCallsFor(t *testing.T) {
 	readViews(t, w, states, func(state, role, place string, view *html.Node) {
 		row := shownActions[state]
 		isForAnnAlone := place == "stored" || place == "quarantine-pane"
-		if state == "virus-for-tom" && isForAnnAlone {
+		if state == "mixed" && isForAnnAlone {
 			row = shownActions["quarantined"]
 		}
 		want := map[string]string{"admin": row.admin, "helpdesk": cmp.Or(row.helpdesk, row.admin), "operator": cmp.Or(row.operator, row.admin)}[role]
@@ -137,7 +138,7 @@ func TestReviewOffersToConfirmOrToContradict(t *testing.T) {
 		"delivered": "Verdict is right, Report as spam", "tagged": "Verdict is right, Not spam", "shadow": "Verdict is right, Not spam",
 		"rejected": "Verdict is right, Not spam", "quarantined": "Deliver*, Delete", "phishing": "Report as spam*, Delete", "judged": "Undo",
 	} {
-		id := states[slices.IndexFunc(states, func(s messageState) bool { return s.name == name })].id
+		id := findState(states, name).id
 		view := findView(t, text(it.get(toReview+"&open="+id)))
 		if got := strings.Join(listShown(view), ", "); got != want {
 			t.Errorf("%s: %q, want %q", name, got, want)
@@ -190,28 +191,44 @@ func TestDangerIsToldOnceAndOnlyDeliveryCarriesIt(t *testing.T) {
 				t.Errorf("%s, %s, %s: the form of %q has warned", state, role, place, buttons)
 			}
 		}
-		if state == "virus-for-tom" && role != "user" && place == "pane" && !strings.Contains(verdicts, "To tom@school.test There is a virus") {
-			t.Errorf("%s: the verdicts are %q", role, verdicts)
-		}
 	})
+}
+
+func TestMixedOutcomesEndWithTheDanger(t *testing.T) {
+	w, states := fillStates(t)
+	it, views := w.as("user", "it@school.test"), findState(states, "mixed").listViews(true)
+	for _, place := range []string{"pane", "page"} {
+		page := text(it.get(views[place]))
+		wantInOrder(t, readText(findView(t, page)), "Delivered", "head@school.test", "Rejected", "lab@school.test", "Quarantined To "+ann,
+			"Quarantined To tom@school.test There is a virus in it.", "Delivering or deleting it affects", "Deliver anyway")
+		if isFolded := strings.Contains(page, "<summary><b>Rejected</b>"); isFolded != (place == "pane") {
+			t.Errorf("%s: the other outcomes are folded: %t", place, isFolded)
+		}
+	}
+	it.press("/quarantine", "do", "release", "id", findState(states, "mixed").stored+" "+ann)
+	wantInOrder(t, readText(findView(t, text(it.get(views["page"])))), "Deleting it affects", ann, "Delivering it affects tom@school.test .")
+	wantTexts(t, text(w.as("user", "help@school.test").get(views["page"])), []string{"Delivering it affects"}, "eleting it affects")
+}
+
+func wantInOrder(t *testing.T, words string, parts ...string) {
+	t.Helper()
+	rest := words
+	for _, part := range parts {
+		var found bool
+		if _, rest, found = strings.Cut(rest, part); !found {
+			t.Fatalf("%q is missing, or too early:\n%s", part, words)
+		}
+	}
 }
 
 func TestViewsKeepOneOrderAndOnlyOneHasContent(t *testing.T) {
 	w, states := fillStates(t)
 	it := w.as("user", "it@school.test")
-	s := states[slices.IndexFunc(states, func(s messageState) bool { return s.name == "phishing" })]
-	views := s.listViews(true)
+	views := findState(states, "phishing").listViews(true)
 	for _, place := range []string{"pane", "quarantine-pane", "page", "stored"} {
 		page := text(it.get(views[place]))
-		rest := readText(findView(t, page))
-		for _, part := range []string{
-			"A message that is phishing", "Quarantined", "Report as spam", "affects " + ann, "Why 11 points", "Allow or block", "Content", "What happened",
-		} {
-			var found bool
-			if _, rest, found = strings.Cut(rest, part); !found {
-				t.Fatalf("%s: %q is missing, or too early", place, part)
-			}
-		}
+		wantInOrder(t, readText(findView(t, page)),
+			"A message that is phishing", "Quarantined", "Report as spam", "affects "+ann, "Why 11 points", "Allow or block", "Content", "What happened")
 		wantTexts(t, page, []string{"Times are in"})
 		isRead := place == "stored"
 		if strings.Contains(page, lighthouse) != isRead || (len(w.book.Of(ann, settings.Read)) > 0) != isRead {

@@ -45,6 +45,10 @@ func (s messageState) listViews(isStaff bool) map[string]string {
 	return paths
 }
 
+func findState(all []messageState, name string) messageState {
+	return all[slices.IndexFunc(all, func(s messageState) bool { return s.name == name })]
+}
+
 // A stateMaker fills a world with a message in each state. Each has its own sender.
 type stateMaker struct {
 	*stocked
@@ -163,6 +167,7 @@ func (m *stateMaker) addPassed() {
 	m.arrive("delivered", "delivered")
 	m.arrive("tagged", "delivered", addTag)
 	m.arrive("shadow", "delivered", scoreFor(policy.Reject, 16))
+	m.arrive("shadow-phishing", "delivered", scoreFor(policy.Reject, 11), imitateBrand)
 	m.arrive("spooled", "spooled")
 	m.arrive("deferred", "greylisted", deferIt)
 	first := m.arrive("retried", "greylisted", deferIt)
@@ -193,9 +198,9 @@ func (m *stateMaker) addQuarantined() {
 	m.store("several", addRecipient("tom@school.test", func(to *tracking.Recipient) {
 		to.Verdict, to.Weight.Action = "delivered", policy.Deliver
 	}))
-	m.store("virus-for-tom", addRecipient("tom@school.test", func(to *tracking.Recipient) {
-		to.Rule, to.Weight.Least = lateVirus, policy.Quarantine
-	}))
+	m.store("mixed", addRecipient("tom@school.test", func(to *tracking.Recipient) { to.Rule, to.Weight.Least = lateVirus, policy.Quarantine }),
+		addRecipient("head@school.test", func(to *tracking.Recipient) { to.Verdict, to.Weight.Action = "delivered", policy.Deliver }),
+		addRecipient("lab@school.test", func(to *tracking.Recipient) { to.Verdict, to.Weight.Action, to.Code = "rejected", policy.Reject, 550 }))
 	m.store("large", func(o *tracking.Outcome) {
 		o.Subject = strings.Repeat("A long subject ", 20)
 		for n := range 49 {

@@ -21,6 +21,9 @@ type messageView struct {
 	Wrong     *web.Failure
 	Story     *story            // nil: it is a copy, or waits for a mail server
 	Entries   []quarantine.Held // what is held of it
+	// Attempt is Story, unless the message has left the vault. Then it tells of that delivery, and Story has the findings
+	// and the sender of the arrival.
+	Attempt *story
 
 	Others  []*tableRow // the sender's latest other mail
 	IsAlone bool        // there is none in the last closeDays
@@ -41,15 +44,10 @@ const (
 // ViewStory returns the view for the page of a story.
 func (v *view) ViewStory(s *story) *messageView {
 	if !v.Staff() {
-		return &messageView{tableRow: &tableRow{Message: s.Message, Key: s.ID}, Story: s}
+		return &messageView{tableRow: &tableRow{Message: s.Message, Key: s.ID}, Story: s, Attempt: s}
 	}
 	row := v.pages.rowOfOutcome(v.Call, s.Outcome)
 	v.pages.addJudgement(v.Call.Who, row)
-	if row.outcome != s.Outcome { // it has left the vault, and the row has the findings of its arrival
-		whole := v.pages.tellStory(v.Call, row.outcome)
-		whole.Saved, whole.Report = s.Saved, s.Report
-		s = whole
-	}
 	return v.pages.viewForStaff(v.Call, row, s)
 }
 
@@ -60,7 +58,8 @@ func (v *view) ViewStored(stored *HeldMessage) *messageView {
 		return &messageView{tableRow: row, Stored: stored}
 	}
 	c.completeHeld(v.Call, row)
-	m := &messageView{tableRow: row, Story: &story{Message: row.Message, Outcome: row.outcome}, Entries: []quarantine.Held{stored.Held}}
+	s := &story{Message: row.Message, Outcome: row.outcome}
+	m := &messageView{tableRow: row, Story: s, Attempt: s, Entries: []quarantine.Held{stored.Held}}
 	if v.Staff() {
 		c.addJudgement(v.Call.Who, row)
 		m = c.viewForStaff(v.Call, row, c.tellStory(v.Call, row.outcome))
@@ -70,8 +69,11 @@ func (v *view) ViewStored(stored *HeldMessage) *messageView {
 }
 
 // viewForStaff returns a view with what is held of the message, and with its sender's other mail.
-func (c *Pages) viewForStaff(q *web.Call, row *tableRow, s *story) *messageView {
-	m := &messageView{tableRow: row, Story: s}
+func (c *Pages) viewForStaff(q *web.Call, row *tableRow, attempt *story) *messageView {
+	m := &messageView{tableRow: row, Story: attempt, Attempt: attempt}
+	if row.attempt != nil {
+		m.Story = c.tellStory(q, row.outcome)
+	}
 	var err error
 	if m.Entries, err = c.findEntries(q, row); err != nil {
 		m.Wrong = c.log.FailureOf(err)

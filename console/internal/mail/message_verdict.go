@@ -18,37 +18,61 @@ type verdict struct {
 	// WarnsOfPhishing is set in one verdict of a message at most. IsGrave means that Why tells of a danger.
 	WarnsOfPhishing, IsGrave bool
 	Retry                    *story // the part whose later attempt it links to; nil: none
+
+	NamesRecipients bool // it is not about all of them
+	IsFolded        bool // under its head and its recipients
 }
 
-// ListVerdicts returns the verdicts of a view. Those of the quarantine come first, and replace what the history says
-// about held mail: a release, a late virus and a report by staff are newer than that.
+// ListVerdicts returns the verdicts of a view. Those of the quarantine replace what the history says about held mail: a
+// release, a late virus and a report by staff are newer than that. They come last, and the dangerous ones last of all,
+// so that each warning stands next to the buttons.
 func (v *view) ListVerdicts(m *messageView) (all []verdict) {
-	for _, h := range m.Entries {
-		one := v.tellEntry(m, h)
-		if i := slices.IndexFunc(all, one.isAlike); i >= 0 {
-			all[i].To = append(all[i].To, one.To...)
-		} else {
-			all = append(all, one)
-		}
-	}
-	parts := m.Story.TellParts()
+	parts := m.Attempt.TellParts()
 	if parts == nil {
-		parts = []*story{m.Story}
+		parts = []*story{m.Attempt}
 	}
 	for _, part := range parts {
 		if part.Ending != tracking.Held || len(m.Entries) == 0 {
 			all = append(all, v.tellPart(m, part))
 		}
 	}
-	all[0].WarnsOfPhishing = m.mayBePhishing() && v.TellHeading(m) != tracking.PhishingWarning
+	ofHistory := len(all)
+	var grave []verdict
+	for _, h := range m.Entries {
+		if one := v.tellEntry(m, h); one.IsGrave {
+			grave = addVerdict(grave, one)
+		} else {
+			all = addVerdict(all, one)
+		}
+	}
+	all = append(all, grave...)
+	for i := range all {
+		all[i].NamesRecipients = len(all) > 1 || len(all[i].To) != len(m.To)
+		all[i].IsFolded = m.IsPane() && len(all) > mostUnfolded && i < min(ofHistory, len(all)-1)
+	}
+	all[len(all)-1].WarnsOfPhishing = m.mayBePhishing() && v.TellHeading(m) != tracking.PhishingWarning
+	return all
+}
+
+// mostUnfolded is how many verdicts the pane has room for above the actions: 2.
+const mostUnfolded = 2
+
+// addVerdict adds a verdict to a list, or only its recipients if the list has one that says the same.
+func addVerdict(all []verdict, one verdict) []verdict {
+	i := slices.IndexFunc(all, func(v verdict) bool { return v.Head == one.Head && v.Why == one.Why && v.Then == one.Then })
+	if i < 0 {
+		return append(all, one)
+	}
+	all[i].To = append(all[i].To, one.To...)
 	return all
 }
 
 // IsForMany reports whether the verdict has too many recipients to name them in a line.
 func (a verdict) IsForMany() bool { return len(a.To) > mostListed }
 
-func (a verdict) isAlike(b verdict) bool {
-	return a.Head == b.Head && a.Why == b.Why && a.Then == b.Then
+// trimWarning returns a reason without the warning of phishing that it may end with.
+func trimWarning(reason string) string {
+	return strings.TrimSuffix(reason, " "+tracking.PhishingWarning)
 }
 
 // tellEntry returns the verdict for one held entry. It always has the reason, for which the field warned stands.
@@ -66,7 +90,7 @@ func (v *view) tellEntry(m *messageView, h quarantine.Held) verdict {
 		head = "This message could not be delivered"
 	}
 	return verdict{
-		Class: row.Class(), Head: l.Text(head), Why: l.Text(strings.TrimSuffix(h.Reason, " "+tracking.PhishingWarning)),
+		Class: row.Class(), Head: l.Text(head), Why: l.Text(trimWarning(h.Reason)),
 		Then: l.Join(v.tellFuture(h)...), To: row.To, File: m.Story.File(), IsGrave: h.Phishing || isInfected(h),
 	}
 }
@@ -102,7 +126,9 @@ func (v *view) tellFuture(h quarantine.Held) (all []string) {
 func (v *view) tellPart(m *messageView, s *story) verdict {
 	l, row := v.Language(), &tableRow{Message: s.Message}
 	row.Phishing = false // the view warns once, for all parts
-	row.released = row.released || m.released
+	if !v.Staff() {
+		row.Doubt = "" // that is a finding
+	}
 	head, then := s.nameEnding(), s.Then()
 	switch {
 	case row.isSentOn():
@@ -116,9 +142,9 @@ func (v *view) tellPart(m *messageView, s *story) verdict {
 	}
 	told := verdict{Class: row.Class(), Head: l.Text(head), Why: row.explain(l), Then: l.Text(then), To: s.To, File: s.File(), IsGrave: s.Phishing}
 	if s.Would != "" || s.WouldDelay {
-		told.Why = l.Join(l.Text(s.Reason+"."), l.Text("Shadow mode let it through."))
+		told.Why = l.Join(l.Text(trimWarning(s.Reason+".")), l.Text("Shadow mode let it through."))
 	}
-	if s != m.Story && s.RetryPath() != "" { // that of the whole story is an action
+	if s != m.Attempt && s.RetryPath() != "" { // that of the whole story is an action
 		told.Retry = s
 	}
 	return told

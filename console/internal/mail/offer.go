@@ -17,8 +17,6 @@ type offer struct {
 	SenderFold string
 	// Undo stands beside the message's judgement; nil: there is none, or it is under More.
 	Undo *action
-	// Affected are the recipients for whom Deliver and Delete act. Only staff are told.
-	Affected []recipient
 }
 
 // mostMain is how many actions staff see without unfolding any: 2.
@@ -38,8 +36,8 @@ func (v *view) ChooseActions(m *messageView) offer {
 	if len(o.Main) < mostMain && can.undo != nil {
 		o.Undo, can.undo = can.undo, nil
 	}
-	o.More = slices.DeleteFunc(gather(can.deliver, can.remove, can.spam, can.ham, can.right, can.decide, can.retry, can.reportFile,
-		can.undo, can.files, can.appeal, can.answer, can.forward), isMain)
+	o.More = slices.DeleteFunc(gather(can.deliver, can.remove, can.allowAndDeliver, can.blockAndDelete, can.spam, can.ham, can.right,
+		can.decide, can.retry, can.reportFile, can.undo, can.files, can.appeal, can.answer, can.forward), isMain)
 	for _, a := range o.More {
 		a.IsGuarded = len(a.Customers) > 0
 		o.IsMoreOpen = o.IsMoreOpen || a == can.answer && v.Asked("answer") != ""
@@ -47,13 +45,32 @@ func (v *view) ChooseActions(m *messageView) offer {
 	if isMain(can.allow) || can.allow == nil {
 		can.allow, o.SenderFold = nil, v.Language().Text("Block")
 	}
-	o.Sender = append(joinLists(can.allow, can.block), gather(can.allowAndDeliver, can.blockAndDelete)...)
-	if can.deliver != nil || can.remove != nil {
-		for _, h := range m.Entries {
-			o.Affected = append(o.Affected, recipient{Address: h.Rcpt})
+	o.Sender = joinLists(can.allow, can.block)
+	v.tellReach(m, can, isMain)
+	return o
+}
+
+// tellReach adds to Deliver and Delete for whom they act, in one sentence if that can be seen with both.
+func (v *view) tellReach(m *messageView, can possible, isMain func(*action) bool) {
+	var delivered, deleted []recipient
+	for _, h := range m.Entries {
+		if can.deliver != nil && (h.State != quarantine.Released || m.Stored != nil) {
+			delivered = append(delivered, recipient{Address: h.Rcpt})
+		}
+		if can.remove != nil && v.MayDelete(h.Rcpt) {
+			deleted = append(deleted, recipient{Address: h.Rcpt})
 		}
 	}
-	return o
+	if delivered != nil && slices.Equal(delivered, deleted) && isMain(can.remove) {
+		can.remove.addNote("Delivering or deleting it affects {1}.", v.NameFew(deleted))
+		return
+	}
+	if delivered != nil {
+		can.deliver.addNote("Delivering it affects {1}.", v.NameFew(delivered))
+	}
+	if deleted != nil {
+		can.remove.addNote("Deleting it affects {1}.", v.NameFew(deleted))
+	}
 }
 
 // chooseMain returns the actions that staff see at once.
@@ -83,16 +100,14 @@ func chooseMain(m *messageView, can possible) []*action {
 		return gather(can.remove, correction)
 	case m.IsHeld() && m.Wrong != nil:
 		return gather(can.decide.fill(), correction)
+	case m.Attempt.HasEnding(tracking.Refused):
+		return gather(chooseRemedy(m, can), can.answer.fold())
+	case m.Attempt.HasEnding(tracking.Waiting):
+		return gather(correction, can.answer.fold())
+	case m.isDangerous() && m.Judged == nil && m.Ending != tracking.Held: // it is in a mailbox, if only by shadow mode
+		return slices.Compact(gather(can.spam.fill(), correction))
 	case m.Would == tracking.Refused:
 		return gather(chooseRemedy(m, can), correction)
-	case m.Story.HasEnding(tracking.Refused):
-		return gather(chooseRemedy(m, can), can.answer.fold())
-	}
-	if m.isDangerous() && correction == can.spam {
-		correction.fill()
-	}
-	if m.Story.HasEnding(tracking.Waiting) {
-		return gather(correction, can.answer.fold())
 	}
 	return gather(correction)
 }

@@ -219,11 +219,11 @@ func (v *view) nameDelivery(m *messageView, h quarantine.Held) string {
 // addReporting adds the reports, and what staff can do about a judgement.
 func (v *view) addReporting(m *messageView, can *possible) {
 	l, r := v.Language(), m.Story.Report
-	if r != nil && r.Undoable != "" { // the page begins with the report that was just made, and its Undo
+	if made := m.Attempt.Report; made != nil && made.Undoable != "" { // the page begins with the report that was just made, and its Undo
 		return
 	}
 	var onPage reports.Offer
-	if m.isStoryPage() && r != nil && r.Appeal == nil {
+	if m.isStoryPage() && m.Story == m.Attempt && r != nil && r.Appeal == nil {
 		onPage = r.Offer
 		if !r.Spam && !r.Ham {
 			can.reportFile = v.makeFileReport()
@@ -301,7 +301,7 @@ func (v *view) makeUndo(m *messageView) *action {
 
 // addStoryActions adds what needs the message's record in the history.
 func (v *view) addStoryActions(m *messageView, can *possible) {
-	l, s := v.Language(), m.Story
+	l, s := v.Language(), m.Attempt
 	switch {
 	case s.Outgoing != nil:
 		can.forward = v.makeForwarding(s)

@@ -8,7 +8,6 @@ import (
 	"sluice/internal/ui/remedy"
 	"sluice/quarantine"
 	"sluice/settings"
-	"sluice/tracking"
 )
 
 // These are the actions that put a message's sender on a list.
@@ -16,17 +15,19 @@ import (
 // makeAllow returns the form that allows the sender, or nil. The page of a story has a button for each remedy.
 func (v *view) makeAllow(m *messageView, can *possible) *action {
 	s := m.Story
-	var a *action
-	entries, _ := v.pages.proposeEntries(v.Call.Who, settings.Allow, m.tableRow, false)
-	switch hasRemedies := m.isStoryPage() && len(s.Remedies) > 0; {
-	case hasRemedies && s.Saved == nil && can.retry == nil && can.files == nil:
-		entries, a = s.Remedies, &action{Path: s.Path(), Entry: web.Plain(s.Remedies[0].Entry)}
-		for _, r := range s.Remedies {
+	a, entries := &action{Path: s.Path()}, s.Remedies
+	if m.isStoryPage() && len(entries) > 0 {
+		if s.Saved != nil || can.retry != nil || can.files != nil {
+			return nil
+		}
+		a.Entry = web.Plain(entries[0].Entry)
+		for _, r := range entries {
 			a.Buttons = append(a.Buttons, button{Text: v.nameFor(r.Owner), Name: "owner", Value: r.Owner})
 		}
-	case hasRemedies, len(entries) == 0:
-		return nil
-	default:
+	} else {
+		if entries, _ = v.pages.proposeEntries(v.Call.Who, settings.Allow, m.tableRow, false); len(entries) == 0 {
+			return nil
+		}
 		a = v.makeListForm(m, entries[0], v.nameAllowing(entries[0]), v.Language().Text("Allow this mailing list"))
 	}
 	a.Title = v.nameAllowing(entries[0])
@@ -67,13 +68,18 @@ func (v *view) makeBlock(m *messageView) *action {
 		return nil
 	}
 	a := v.makeListForm(m, entries[0], v.Language().Text("Block this sender"), v.Language().Text("Block this mailing list"))
-	switch entry := entries[0].Entry; {
+	v.warnOfBlock(a, m, entries[0].Entry)
+	return a
+}
+
+// warnOfBlock adds to an action whom else its block entry may hit.
+func (v *view) warnOfBlock(a *action, m *messageView, entry string) {
+	switch {
 	case !remedy.IsProven(m.outcome, entry):
 		a.addNote("Nothing proves that {1} sent this. If the address is forged, a block also refuses its real owner’s mail.", entry)
 	case v.pages.reports.IsService(entry):
 		a.addNote("A block of this address hits all customers of its service.", "")
 	}
-	return a
 }
 
 // makeListForm returns the form for an entry, with a button for the sender, for its mailing list, or for each.
@@ -138,27 +144,25 @@ func (v *view) addDecisionsWithEntries(m *messageView, h quarantine.Held, can *p
 			block = ""
 		}
 	}
-	if allow != "" && can.deliver != nil {
-		allowing := can.deliver
-		if v.Staff() {
-			allowing = m.postDecision(l.Text("Allow and deliver"), "allow")
-			can.allowAndDeliver = allowing
-		} else {
-			allowing.Part = "always"
-		}
-		if v.Staff() && m.mayBePhishing() { // the verdict is far from this button
-			allowing.addNote(tracking.PhishingWarning, "")
-		}
-		allowing.addListNotes(h, allow, "")
+	switch {
+	case allow == "" || can.deliver == nil:
+	case v.Staff():
+		can.allowAndDeliver = m.postDecision(l.Text("Allow and deliver"), "allow")
+		can.allowAndDeliver.addListNotes(h, allow, "")
+	default:
+		can.deliver.Part = "always"
+		can.deliver.addListNotes(h, allow, "")
 	}
-	if block != "" {
-		text := l.Text("Block this sender")
-		if v.Staff() {
-			text = l.Text("Block and delete")
-		}
-		can.blockAndDelete = m.postDecision(text, "block")
-		can.blockAndDelete.addListNotes(h, "", block)
+	switch {
+	case block == "":
+		return
+	case v.Staff():
+		can.blockAndDelete = m.postDecision(l.Text("Block and delete"), "block")
+		v.warnOfBlock(can.blockAndDelete, m, block)
+	default:
+		can.blockAndDelete = m.postDecision(l.Text("Block this sender"), "block")
 	}
+	can.blockAndDelete.addListNotes(h, "", block)
 }
 
 func (a *action) addListNotes(h quarantine.Held, allow, block string) {

@@ -24,6 +24,8 @@ type tableRow struct {
 	Judged   *judgement // nil: by nobody
 
 	held *quarantine.Held // nil: it is from the history
+	// attempt is the record as the history has it, if addArrivals has replaced outcome.
+	attempt *tracking.Outcome
 }
 
 // rowOfHeld returns the row of a held message. Its outcome has only what the quarantine knows, which outlasts the history.
@@ -48,7 +50,11 @@ func (c *Pages) rowOfHeld(h quarantine.Held) *tableRow {
 func (c *Pages) rowOfOutcome(q *web.Call, o *tracking.Outcome) *tableRow {
 	one := []Message{MessageOf(o)}
 	c.addArrivals(q, one, nil)
-	return &tableRow{Message: one[0], Key: o.ID}
+	row := &tableRow{Message: one[0], Key: o.ID}
+	if row.outcome != o {
+		row.attempt = o
+	}
+	return row
 }
 
 // findRow returns the row with a key, if the visitor may see it.
@@ -193,7 +199,7 @@ func (r *tableRow) Class() tracking.Ending {
 
 // explain returns the reason for the row's verdict, with what must not be missed first.
 func (r *tableRow) explain(l *language.Language) string {
-	why := strings.TrimSuffix(cmp.Or(r.Doubt, r.Reason)+".", " "+tracking.PhishingWarning)
+	why := trimWarning(cmp.Or(r.Doubt, r.Reason) + ".")
 	if _, rule := r.outcome.Would(); r.Would != "" { // the verdict is the forecast already
 		why = tracking.Sentence(account.Of(r.outcome, rule).Why)
 	}
@@ -255,9 +261,12 @@ func (v *view) WhyCell(r *tableRow) string {
 // Cell cuts a text to more than a cell shows: 80 characters.
 func (v *view) Cell(text string) string { return wire.OneLine(text, 80) }
 
+// cellLine is how many characters of an address fit into a line of its cell: 22. The sender's cell has two lines.
+const cellLine = 22
+
 // AddressCell is Cell for an address. It shortens a long local part, such as a hash, which would hide the domain.
 func (v *view) AddressCell(address string) string {
-	if local := v.Local(address); len(local) > 21 {
+	if local := v.Local(address); len(local) >= cellLine || len(address) > 2*cellLine {
 		address = wire.OneLine(strings.TrimSuffix(local, "@"), 10) + "@" + v.Domain(address)
 	}
 	return v.Cell(address)
