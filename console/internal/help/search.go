@@ -2,6 +2,8 @@ package help
 
 import (
 	"fmt"
+	"io/fs"
+	"runtime/debug"
 	"unicode/utf8"
 
 	"sluice/console/internal/web"
@@ -36,4 +38,10 @@ func (c *Pages) searchManual(query string) (any, error) {
 		return nil, err
 	}
 	return &resultsPage{Results: index.Find(query, maxResults)}, nil
+}
+
+// buildIndex gives back what parsing all pages has taken, some 50 MiB, which an idle pod would keep for minutes.
+func buildIndex(files fs.FS) (*search.Index, error) {
+	defer debug.FreeOSMemory()
+	return search.NewIndex(files)
 }

@@ -44,7 +44,7 @@ func (x *Index) Find(query string, most int) (results []Result) {
 		return cmp.Or(cmp.Compare(b.naming, a.naming), cmp.Compare(b.score, a.score))
 	})
 	for _, m := range matches[:min(most, len(matches))] {
-		results = append(results, Result{m.Title, m.pageTitle, manual.MakePath(m.file, m.Anchor), makeExcerpt(m.Lines, terms)})
+		results = append(results, Result{m.Title, m.pageTitle, manual.MakePath(m.file, m.Anchor), makeExcerpt(m.shown, terms)})
 	}
 	return results
 }

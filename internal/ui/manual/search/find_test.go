@@ -13,7 +13,7 @@ func newTestIndex(t *testing.T) *Index {
 	files := fstest.MapFS{}
 	for name, text := range map[string]string{
 		"CHANGELOG.md":        "# Changes\n## Spool\n",
-		"docs/reference/a.md": "# Reference\n## Spool\n",
+		"docs/reference/a.md": "# Reference\n## Spool\n## Moved\nSee [the spool](../stores.md#spool).\n",
 		"docs/stores.md": "# Guide\n## Outages\nThe spool, the spool, the spool.\n## Spool\n## Allow a sender\n## Tagged policies\n" +
 			"## Max message\nSet `limits.max_message`.\n## Long\nFirst.\n\n" + strings.Repeat("before ", 40) + "needle" + strings.Repeat(" after", 40),
 		"docs/questions.md": "# Questions\n| How do I … | answer |\n|---|---|\n| block a TLD? | So. |\n",
@@ -61,5 +61,11 @@ func TestExcerptHasTheWordsThatWereAsked(t *testing.T) {
 	}
 	if want := "… " + strings.Repeat("before ", 8) + "*needle " + strings.Repeat("after ", 22) + "… "; got != want {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestSectionWithoutTextShowsWhatFollows(t *testing.T) {
+	if got := newTestIndex(t).Find("questions", 1)[0]; got.Title != "Questions" || len(got.Excerpt) == 0 || got.Excerpt[0].Text != "How" {
+		t.Errorf("%+v", got)
 	}
 }

@@ -17,6 +17,7 @@ type Index struct{ entries []entry }
 type entry struct {
 	*markdown.Section
 	file, pageTitle string
+	shown           []string // the lines from which its excerpt is taken
 	// name is set in the row that defines a key, a rule or a problem's code. It is written as manual.MakeRowAnchor does.
 	name              string
 	title, page, text stems
@@ -44,9 +45,12 @@ func NewIndex(files fs.FS) (*Index, error) {
 func (x *Index) addPage(page *markdown.Page) {
 	definesNames := page.File == manual.KeysFile || page.File == manual.RulesFile || page.File == manual.ProblemsFile
 	pageStems := makeStems(page.Title)
-	for _, section := range page.Sections {
+	for i, section := range page.Sections {
+		if isPointer(section) {
+			continue
+		}
 		e := entry{
-			Section: section, file: page.File, pageTitle: page.Title,
+			Section: section, file: page.File, pageTitle: page.Title, shown: chooseShown(page.Sections[i:]),
 			title: makeStems(section.Title), page: pageStems, text: makeStems(strings.Join(section.Lines, " ")),
 		}
 		if definesNames && e.isAboutName() {
@@ -54,4 +58,18 @@ func (x *Index) addPage(page *markdown.Page) {
 		}
 		x.entries = append(x.entries, e)
 	}
+}
+
+// isPointer reports whether a section only keeps its anchor alive, and says where its text has gone.
+func isPointer(s *markdown.Section) bool {
+	return s.Level > 1 && len(s.Lines) == 1 && strings.HasPrefix(s.Lines[0], "See ")
+}
+
+// chooseShown returns the lines of the first of some sections. If it has none, as above a table of questions, the title
+// of the next one stands in.
+func chooseShown(from []*markdown.Section) []string {
+	if len(from[0].Lines) == 0 && len(from) > 1 {
+		return []string{from[1].Title}
+	}
+	return from[0].Lines
 }
