@@ -36,7 +36,7 @@ func (v *view) ChooseActions(m *messageView) offer {
 	if len(o.Main) < mostMain && can.undo != nil {
 		o.Undo, can.undo = can.undo, nil
 	}
-	o.More = slices.DeleteFunc(gather(can.deliver, can.remove, can.allowAndDeliver, can.blockAndDelete, can.spam, can.ham, can.right,
+	o.More = slices.DeleteFunc(gather(can.deliver, can.remove, can.spam, can.ham, can.right, can.allowAndDeliver, can.blockAndDelete,
 		can.decide, can.retry, can.reportFile, can.undo, can.files, can.appeal, can.answer, can.forward), isMain)
 	for _, a := range o.More {
 		a.IsGuarded = len(a.Customers) > 0
