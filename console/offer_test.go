@@ -52,15 +52,18 @@ func readViews(t *testing.T, w *stocked, states []messageState, look func(state,
 // shownActions has what is seen at once. Staff see the same in all places. The helpdesk, which may not delete here, and
 // operators see what admins see, unless the row says otherwise. A user has the page of the story, and that of a stored message.
 var shownActions = map[string]struct{ admin, helpdesk, operator, userPage, userStored string }{
-	"delivered":       {admin: "Report as spam", userPage: "Report as spam, Not spam, Allow this sender, Block this sender"},
-	"tagged":          {admin: "Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
-	"customer":        {admin: "Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
-	"shadow":          {admin: "Allow this sender, Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
-	"shadow-phishing": {admin: "Report as spam*, Not spam", userPage: "For me, Report as spam, Not spam, Block this sender"},
-	"spooled":         {admin: "Report as spam, Answer the sender", userPage: "Report as spam, Not spam, Block this sender"},
-	"deferred":        {admin: "Answer the sender", userPage: "Block this sender"},
-	"retried":         {admin: "Show the later attempt*", userPage: "Show the later attempt*, Block this sender"},
-	"judged":          {admin: "Undo", operator: "Undo, Reject its copies…", userPage: "Report as spam, Not spam, Allow this sender, Block this sender"},
+	"delivered":               {admin: "Report as spam", userPage: "Report as spam, Not spam, Allow this sender, Block this sender"},
+	"tagged":                  {admin: "Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
+	"customer":                {admin: "Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
+	"shadow":                  {admin: "Allow this sender, Not spam", userPage: "For me*, Report as spam, Not spam, Block this sender"},
+	"shadow-phishing":         {admin: "Report as spam*, Not spam", userPage: "For me, Report as spam, Not spam, Block this sender"},
+	"shadow-virus":            {admin: "Report as spam*, Not spam", userPage: "Report as spam, Not spam, Block this sender"},
+	"partly-unknown":          {admin: "Report as spam, Answer the sender", userPage: "Report as spam, Not spam, Allow this sender, Block this sender"},
+	"partly-arrived-phishing": {admin: "Report as spam*, Not spam", userPage: "For me, Report as spam, Not spam, Block this sender"},
+	"spooled":                 {admin: "Report as spam, Answer the sender", userPage: "Report as spam, Not spam, Block this sender"},
+	"deferred":                {admin: "Answer the sender", userPage: "Block this sender"},
+	"retried":                 {admin: "Show the later attempt*", userPage: "Show the later attempt*, Block this sender"},
+	"judged":                  {admin: "Undo", operator: "Undo, Reject its copies…", userPage: "Report as spam, Not spam, Allow this sender, Block this sender"},
 
 	"rejected": {
 		admin:    "Allow this sender, Answer the sender",
@@ -87,6 +90,9 @@ var shownActions = map[string]struct{ admin, helpdesk, operator, userPage, userS
 	"in-mailbox":  {admin: "Delete, Not spam", helpdesk: "Not spam", userPage: userDecides, userStored: "Ask for this message*, Delete, Block this sender"},
 	"phishing": {
 		admin: "Report as spam*, Delete", helpdesk: "Report as spam*", userPage: userDecides, userStored: "Delete*, Block this sender, Deliver anyway",
+	},
+	"elsewhere-phishing": {
+		admin: "Report as spam*, Delete", helpdesk: "Report as spam*", userPage: userDecides, userStored: "Delete*, Block this sender, Ask for this message",
 	},
 	"judged-phishing": {
 		admin: "Delete*, Deliver anyway", helpdesk: "Undo, Deliver anyway", userPage: userDecides, userStored: "Delete*, Block this sender, Deliver anyway",
@@ -199,7 +205,7 @@ func TestMixedOutcomesEndWithTheDanger(t *testing.T) {
 	it, views := w.as("user", "it@school.test"), findState(states, "mixed").listViews(true)
 	for _, place := range []string{"pane", "page"} {
 		page := text(it.get(views[place]))
-		wantInOrder(t, readText(findView(t, page)), "Delivered", "head@school.test", "Rejected", "lab@school.test", "Quarantined To "+ann,
+		wantInOrder(t, readText(findView(t, page)), "Rejected", "lab@school.test", "Delivered To head@school.test", "Quarantined To "+ann,
 			"Quarantined To tom@school.test There is a virus in it.", "Delivering or deleting it affects", "Deliver anyway")
 		if isFolded := strings.Contains(page, "<summary><b>Rejected</b>"); isFolded != (place == "pane") {
 			t.Errorf("%s: the other outcomes are folded: %t", place, isFolded)
@@ -208,6 +214,19 @@ func TestMixedOutcomesEndWithTheDanger(t *testing.T) {
 	it.press("/quarantine", "do", "release", "id", findState(states, "mixed").stored+" "+ann)
 	wantInOrder(t, readText(findView(t, text(it.get(views["page"])))), "Deleting it affects", ann, "Delivering it affects tom@school.test .")
 	wantTexts(t, text(w.as("user", "help@school.test").get(views["page"])), []string{"Delivering it affects"}, "eleting it affects")
+}
+
+func TestVerdictsSayWhereTheMessageIs(t *testing.T) {
+	w, states := fillStates(t)
+	read := func(who, state string) string {
+		return readText(findView(t, text(w.as("user", who).get("/mail/"+findState(states, state).id))))
+	}
+	const it = "it@school.test"
+	wantInOrder(t, read(it, "partly-arrived-phishing"), "Rejected To gone@", "Delivered with a tag This may be phishing. To "+ann, "Report as spam")
+	wantInOrder(t, read(it, "in-mailbox"), "It is in the quarantine mailbox.", "Delete")
+	wantTexts(t, read(it, "in-mailbox"), nil, "will be deleted")
+	wantTexts(t, read(it, "several"), []string{"Delivered To tom@school.test The mail server has accepted it."})
+	wantTexts(t, read(ann, "rejected"), []string{"Refused It looked too much like spam."})
 }
 
 func wantInOrder(t *testing.T, words string, parts ...string) {

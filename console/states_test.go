@@ -92,8 +92,11 @@ func (m *stateMaker) store(name string, changes ...func(*tracking.Outcome)) *mes
 }
 
 // holdAtSender adds a message that waits on its sender's server, or that a route has sent to a quarantine mailbox.
-func (m *stateMaker) holdAtSender(name, verdict string) *messageState {
+func (m *stateMaker) holdAtSender(name, verdict string, changes ...func(*tracking.Outcome)) *messageState {
 	m.arrive(name, verdict, scoreFor(policy.Quarantine, 11), func(o *tracking.Outcome) {
+		for _, change := range changes {
+			change(o)
+		}
 		o.Hold, o.HeaderFrom = policy.HoldKey(o.From, o.Subject), "Partner Ltd <"+o.From+">"
 		if verdict == "held" {
 			o.Code = 451
@@ -168,6 +171,12 @@ func (m *stateMaker) addPassed() {
 	m.arrive("tagged", "delivered", addTag)
 	m.arrive("shadow", "delivered", scoreFor(policy.Reject, 16))
 	m.arrive("shadow-phishing", "delivered", scoreFor(policy.Reject, 11), imitateBrand)
+	m.arrive("shadow-virus", "delivered", stopByRule(policy.Reject, lateVirus))
+	unknown := addRecipient("gone@school.test", func(to *tracking.Recipient) {
+		*to = tracking.Recipient{Address: to.Address, Code: 550, Verdict: "refused_by_server"}
+	})
+	m.arrive("partly-unknown", "delivered", unknown)
+	m.arrive("partly-arrived-phishing", "delivered", addTag, imitateBrand, unknown)
 	m.arrive("spooled", "spooled")
 	m.arrive("deferred", "greylisted", deferIt)
 	first := m.arrive("retried", "greylisted", deferIt)
@@ -209,6 +218,7 @@ func (m *stateMaker) addQuarantined() {
 	})
 	m.holdAtSender("at-sender", "held")
 	m.holdAtSender("in-mailbox", "quarantined")
+	m.holdAtSender("elsewhere-phishing", "quarantined", imitateBrand)
 }
 
 func (m *stateMaker) addDecided() {

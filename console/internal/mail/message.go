@@ -8,6 +8,7 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
+	"sluice/internal/filter/catalog"
 	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/quarantine"
@@ -128,8 +129,13 @@ func (m *messageView) EntryPath() string { return heldmail.HeldShelf.Link(*m.Ent
 // waits reports whether the message can still be delivered from the quarantine.
 func (m *messageView) waits() bool {
 	e := m.Entry()
-	return e != nil && e.State != quarantine.Released && (e.IsStored() || e.Where == quarantine.AtSender)
+	return e != nil && e.State != quarantine.Released && !isElsewhere(*e)
 }
+
+// IsElsewhere reports whether a route has sent the message to a quarantine mailbox.
+func (m *messageView) IsElsewhere() bool { return m.Entry() != nil && isElsewhere(*m.Entry()) }
+
+func isElsewhere(h quarantine.Held) bool { return !h.IsStored() && h.Where != quarantine.AtSender }
 
 // mayBePhishing reports whether that is suspected for any recipient.
 func (m *messageView) mayBePhishing() bool {
@@ -139,7 +145,9 @@ func (m *messageView) mayBePhishing() bool {
 
 // isDangerous reports whether the view advises against delivering the message.
 func (m *messageView) isDangerous() bool {
-	return m.mayBePhishing() || slices.ContainsFunc(m.Entries, isInfected)
+	_, forecastRule := m.outcome.Would()
+	isInfectedInShadow := m.Would != "" && catalog.Find(forecastRule).IsIn(catalog.Antivirus)
+	return m.mayBePhishing() || isInfectedInShadow || slices.ContainsFunc(m.Entries, isInfected)
 }
 
 // isInfected reports whether a virus scanner has found something, when the message came or later.

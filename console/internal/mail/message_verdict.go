@@ -21,11 +21,12 @@ type verdict struct {
 
 	NamesRecipients bool // it is not about all of them
 	IsFolded        bool // under its head and its recipients
+	weight          weight
 }
 
-// ListVerdicts returns the verdicts of a view. Those of the quarantine replace what the history says about held mail: a
-// release, a late virus and a report by staff are newer than that. They come last, and the dangerous ones last of all,
-// so that each warning stands next to the buttons.
+// ListVerdicts returns the verdicts of a view, the weightiest last, so that each warning stands next to the buttons.
+// Those of the quarantine replace what the history says about held mail: a release, a late virus and a report by staff
+// are newer than that.
 func (v *view) ListVerdicts(m *messageView) (all []verdict) {
 	parts := m.Attempt.TellParts()
 	if parts == nil {
@@ -36,23 +37,27 @@ func (v *view) ListVerdicts(m *messageView) (all []verdict) {
 			all = append(all, v.tellPart(m, part))
 		}
 	}
-	ofHistory := len(all)
-	var grave []verdict
 	for _, h := range m.Entries {
-		if one := v.tellEntry(m, h); one.IsGrave {
-			grave = addVerdict(grave, one)
-		} else {
-			all = addVerdict(all, one)
-		}
+		all = addVerdict(all, v.tellEntry(m, h))
 	}
-	all = append(all, grave...)
+	slices.SortStableFunc(all, func(a, b verdict) int { return cmp.Compare(a.weight, b.weight) })
 	for i := range all {
 		all[i].NamesRecipients = len(all) > 1 || len(all[i].To) != len(m.To)
-		all[i].IsFolded = m.IsPane() && len(all) > mostUnfolded && i < min(ofHistory, len(all)-1)
+		all[i].IsFolded = m.IsPane() && len(all) > mostUnfolded && all[i].weight == settled && i < len(all)-1
 	}
 	all[len(all)-1].WarnsOfPhishing = m.mayBePhishing() && v.TellHeading(m) != tracking.PhishingWarning
 	return all
 }
+
+// A weight says how much a verdict matters for the reader's decision.
+type weight int
+
+const (
+	settled weight = iota
+	dangerInMailbox
+	inQuarantine
+	dangerInQuarantine
+)
 
 // mostUnfolded is how many verdicts the pane has room for above the actions: 2.
 const mostUnfolded = 2
@@ -89,10 +94,14 @@ func (v *view) tellEntry(m *messageView, h quarantine.Held) verdict {
 	case h.IsUndelivered():
 		head = "This message could not be delivered"
 	}
-	return verdict{
-		Class: row.Class(), Head: l.Text(head), Why: l.Text(trimWarning(h.Reason)),
-		Then: l.Join(v.tellFuture(h)...), To: row.To, File: m.Story.File(), IsGrave: h.Phishing || isInfected(h),
+	told := verdict{
+		Class: row.Class(), Head: l.Text(head), Why: l.Text(trimWarning(h.Reason)), Then: l.Join(v.tellFuture(h)...),
+		To: row.To, File: m.Story.File(), weight: inQuarantine,
 	}
+	if h.Phishing || isInfected(h) {
+		told.IsGrave, told.weight = true, dangerInQuarantine
+	}
+	return told
 }
 
 // tellFuture returns the sentences about what has happened to a held entry since it came, and what will.
@@ -113,6 +122,8 @@ func (v *view) tellFuture(h quarantine.Held) (all []string) {
 		all = append(all, l.Text(cmp.Or(h.Refusal, "Its sender seems to have stopped trying. If you want the message, ask the sender to send it again.")))
 	}
 	switch {
+	case isElsewhere(h):
+		return append(all, l.Text("It is in the mailbox for held mail. Whoever reads that mailbox can forward it."))
 	case h.Expires.IsZero():
 		return append(all, l.Text("Its sender takes it for delivered, so it stays here until somebody decides."))
 	case h.Where == quarantine.AtSender:
@@ -126,8 +137,12 @@ func (v *view) tellFuture(h quarantine.Held) (all []string) {
 func (v *view) tellPart(m *messageView, s *story) verdict {
 	l, row := v.Language(), &tableRow{Message: s.Message}
 	row.Phishing = false // the view warns once, for all parts
-	if !v.Staff() {
-		row.Doubt = "" // that is a finding
+	row.Doubt = ""       // it is a finding, and may be about another recipient
+	if v.Staff() && s == m.Attempt {
+		row.Doubt = m.Doubt
+	}
+	if !v.Staff() && s.isTooMuchLikeSpam() {
+		row.Reason = "It looked too much like spam"
 	}
 	head, then := s.nameEnding(), s.Then()
 	switch {
@@ -143,6 +158,9 @@ func (v *view) tellPart(m *messageView, s *story) verdict {
 	told := verdict{Class: row.Class(), Head: l.Text(head), Why: row.explain(l), Then: l.Text(then), To: s.To, File: s.File(), IsGrave: s.Phishing}
 	if s.Would != "" || s.WouldDelay {
 		told.Why = l.Join(l.Text(trimWarning(s.Reason+".")), l.Text("Shadow mode let it through."))
+	}
+	if m.isDangerous() && s.hasArrived() {
+		told.weight = dangerInMailbox
 	}
 	if s != m.Attempt && s.RetryPath() != "" { // that of the whole story is an action
 		told.Retry = s

@@ -83,10 +83,12 @@ func chooseMain(m *messageView, can possible) []*action {
 	if m.Judged != nil {
 		correction = nil
 	}
+	needsReport := m.isDangerous() && m.Judged == nil && can.spam != nil
+	isStopped := m.Attempt.HasEnding(tracking.Refused) || m.Attempt.HasEnding(tracking.Waiting) // for any recipient
 	switch {
 	case m.waits() && !m.isDangerous():
 		return gather(can.deliver.fill(), can.remove)
-	case m.waits() && m.Judged == nil && can.spam != nil:
+	case m.waits() && needsReport:
 		return gather(can.spam.fill(), can.remove)
 	case m.waits():
 		return gather(can.remove.fill(), can.deliver)
@@ -96,23 +98,25 @@ func chooseMain(m *messageView, can possible) []*action {
 		return gather(can.forward.fill())
 	case can.retry != nil:
 		return gather(can.retry.fill())
-	case entry != nil && !isReleased: // it is in a quarantine mailbox
-		return gather(can.remove, correction)
 	case m.IsHeld() && m.Wrong != nil:
 		return gather(can.decide.fill(), correction)
-	case m.Attempt.HasEnding(tracking.Refused):
-		return gather(chooseRemedy(m, can), can.answer.fold())
-	case m.Attempt.HasEnding(tracking.Waiting):
-		return gather(correction, can.answer.fold())
-	case m.isDangerous() && m.Judged == nil && m.Ending != tracking.Held: // it is in a mailbox, if only by shadow mode
+	case m.IsElsewhere() && !isReleased && needsReport:
+		return gather(can.spam.fill(), can.remove)
+	case m.IsElsewhere() && !isReleased:
+		return gather(can.remove, correction)
+	case needsReport && (!isStopped || m.Attempt.hasArrived()):
 		return slices.Compact(gather(can.spam.fill(), correction))
+	case isStopped && m.Attempt.hasArrived(), m.Attempt.Verdict == spooled:
+		return gather(cmp.Or(chooseRemedy(m, can), correction), can.answer.fold())
+	case isStopped:
+		return gather(chooseRemedy(m, can), can.answer.fold())
 	case m.Would == tracking.Refused:
 		return gather(chooseRemedy(m, can), correction)
 	}
 	return gather(correction)
 }
 
-// chooseRemedy returns the action with which a rejected message would pass when it comes again, or nil.
+// chooseRemedy returns the action with which a stopped message would pass when it comes again, or nil.
 func chooseRemedy(m *messageView, can possible) (chosen *action) {
 	switch {
 	case can.files != nil:

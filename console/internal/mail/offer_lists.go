@@ -31,6 +31,9 @@ func (v *view) makeAllow(m *messageView, can *possible) *action {
 		a = v.makeListForm(m, entries[0], v.nameAllowing(entries[0]), v.Language().Text("Allow this mailing list"))
 	}
 	a.Title = v.nameAllowing(entries[0])
+	if entries[0].Entry == m.MailingList {
+		a.Title = v.Language().Text("Allow this mailing list")
+	}
 	if warning := entries[0].warn(); warning != "" {
 		a.addNote(warning, "")
 	}

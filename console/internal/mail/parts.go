@@ -44,6 +44,11 @@ func (s *story) HasEnding(e tracking.Ending) bool {
 	return findToldEnding(s.Outcome) == e && s.RetryPath() == ""
 }
 
+// hasArrived reports whether any recipient's server has taken the message.
+func (s *story) hasArrived() bool {
+	return s.HasEnding(tracking.Delivered) || s.HasEnding(tracking.Marked)
+}
+
 // findToldEnding returns the ending of a part as its sender knows it. A refusal is not told while all have to come again.
 func findToldEnding(o *tracking.Outcome) tracking.Ending {
 	if o.Ending() == tracking.Refused && o.Code/100 == 4 && len(o.To) > 0 && o.To[0].Code/100 == 2 {

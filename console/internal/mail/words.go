@@ -48,10 +48,15 @@ func (s *story) Headline() string {
 		return joinHeadlines(s.TellParts())
 	case why == "", s.isRetried():
 		return s.nameEnding()
-	case s.Outcome.Threshold > 0 && s.Ending == tracking.Refused && s.Verdict != "discarded" && !s.Phishing:
+	case s.isTooMuchLikeSpam():
 		why = "it looked too much like spam"
 	}
 	return s.nameEnding() + ": " + why
+}
+
+// isTooMuchLikeSpam reports whether the sum of its points has rejected a message, of which nobody needs a warning.
+func (s *story) isTooMuchLikeSpam() bool {
+	return s.Outcome.Threshold > 0 && s.Ending == tracking.Refused && s.Verdict != "discarded" && !s.Phishing
 }
 
 // isRetried reports whether the story is that of a deferral which another attempt has followed.

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -117,8 +118,11 @@ func (u consoleUser) see(request string, texts ...string) string {
 	r.Header.Set(u.field, u.text)
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	u.p.console.ServeHTTP(out, r)
-	_, page, _ := strings.Cut(out.Body.String(), "<main")
-	page = cmp.Or(page, out.Body.String())
+	head, page, _ := strings.Cut(out.Body.String(), "<main")
+	page = cmp.Or(page, head)
+	if slices.ContainsFunc(texts, func(text string) bool { return strings.HasPrefix(text, "<title>") }) {
+		page = out.Body.String()
+	}
 	for _, text := range texts {
 		if words, lacks := strings.CutPrefix(text, "!"); out.Code != 200 || strings.Contains(page, words) == lacks {
 			u.t.Errorf("%s: %d, want %q in %s", request, out.Code, text, page)
@@ -205,8 +209,8 @@ func TestTickTagsAndRejectingIsAChoice(t *testing.T) {
 	ops.see("GET /mail/"+first.id, "too old", `!name="as"`)
 	ops.see("GET /mail?open="+rejected.id, "too old to teach", `value="ham" accesskey`)
 	ops.see("POST /mail as=spam&id="+tagged.id, "too old to teach", "✓ Reviewed", "!1 message reported")
-	signIn(t, s.Proxy, "helpdesk", "school").see("GET /mail/"+rejected.id, "Reported by an operator", "!"+report, `!name="as"`)
-	ops.see("GET /mail/"+rejected.id, report, "Later messages affected: 1", "!Report as spam")
+	signIn(t, s.Proxy, "helpdesk", "school").see("GET /mail/"+rejected.id, "Reported by an operator", "!"+report, "Ask an operator", `!/report"`)
+	ops.see("GET /mail/"+rejected.id, report, "Later messages affected: 1", "too old to teach")
 	ops.see("POST /mail/"+rejected.id+"/report as=ham", "is wanted")
 	ops.see("GET /api/v1/mail/"+s.want("", farNews, annAtSchool, 1).id, "!fuzzy.", "!reputation.bad")
 	if stored, _ := filepath.Glob(s.disk + "/origins*"); stored != nil {

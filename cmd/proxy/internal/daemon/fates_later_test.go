@@ -37,7 +37,7 @@ func TestPartsMisleadNobody(t *testing.T) {
 		"the answer after a release": func(s *fateSite) {
 			id := s.send(annAtSchool, hold)
 			s.ops.see("POST /mail do=release&id=" + id)
-			smtptest.Await(s.t, smtptest.Patience, "the release", func() bool { return strings.Contains(s.ops.see("GET /mail/"+id), "released since") })
+			smtptest.Await(s.t, smtptest.Patience, "the release", func() bool { return strings.Contains(s.ops.see("GET /mail/"+id), "This message was delivered") })
 			s.ops.see("GET /api/v1/mail/"+id, "has arrived", "!is held")
 		},
 		"all were told to come again": func(s *fateSite) {

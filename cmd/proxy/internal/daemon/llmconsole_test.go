@@ -76,8 +76,8 @@ func TestPagesSayWhatTheModelDid(t *testing.T) {
 	spam, fraud := s.sendAnswered("spam", "llm.spam", annAtSchool), s.sendAnswered("fraud", "llm.fraud", annAtSchool)
 	ann := signIn(t, s.Proxy, "user", annAtSchool)
 	for _, who := range []consoleUser{ann, s.admin()} {
-		who.see("GET /mail/"+spam.id, "a language model took it for spam", "!"+warning)
-		who.see("GET /mail/"+fraud.id, "a language model took it for fraud", warning)
+		who.see("GET /mail/"+spam.id, "A language model took it for spam", "!"+warning)
+		who.see("GET /mail/"+fraud.id, "A language model took it for fraud", warning)
 		who.see("GET /mail", "A language model took it for spam", "A language model took it for fraud", warning)
 	}
 	for _, word := range []string{"good", "bulk", "unsure"} {
