@@ -106,7 +106,9 @@ func chooseMain(m *messageView, can possible) []*action {
 		return gather(can.remove, correction)
 	case needsReport && (!isStopped || m.Attempt.hasArrived()):
 		return slices.Compact(gather(can.spam.fill(), correction))
-	case isStopped && m.Attempt.hasArrived(), m.Attempt.Verdict == spooled:
+	case m.Attempt.Verdict == spooled: // it comes without a remedy
+		return gather(correction, can.answer.fold())
+	case isStopped && m.Attempt.hasArrived():
 		return gather(cmp.Or(chooseRemedy(m, can), correction), can.answer.fold())
 	case isStopped:
 		return gather(chooseRemedy(m, can), can.answer.fold())
