@@ -65,6 +65,7 @@ func TestWrongRejectionIsUndoneInChromium(t *testing.T) {
 
 	must(nil, chromedp.Do(ctx, chromedp.Navigate(web.URL+"/mail"), chromedp.SetValue("textarea#q", bounce)))
 	press("found", "form.filters button")
+	must(nil, chromedp.Do(ctx, chromedp.Click("summary:has(+ .reports)")))
 	press("undone", ".reports button")
 	s.want("", farNews, annAtSchool, 1)
 }
