@@ -126,6 +126,7 @@ func TestUsageIsInstalled(t *testing.T) {
 	root = t.TempDir() + "/my root"
 	tree := t.TempDir() // links to the checkout, so that its ./proxy stays as it is
 	runShell(t, "..", `ln -s "$PWD"/* "$1"; ln -sf "$2" "$1"/proxy`, tree, must(program()).path)
+	runShell(t, "..", `for embedded in docs bench *.md; do rm "$1/$embedded"; cp -R "$embedded" "$1"; done`, tree) // go:embed follows no link
 	runShell(t, tree, `umask 077; make --old-file build install DESTDIR="$1" PREFIX=/usr`, root)
 	runShell(t, root+"/usr/share", compare, share)
 	if closed := runShell(t, root, "find . ! -perm -o=r"); closed != "" {
