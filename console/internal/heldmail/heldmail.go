@@ -409,8 +409,11 @@ func (c *Pages) countRelease(mailbox string) {
 
 // Asks reports whether p can only ask for a held message, not release it.
 func (c *Pages) Asks(p *web.Person, h quarantine.Held) bool {
-	return !p.All && c.rights.Over(p, h.Rcpt) < web.Helpdesk && (h.ByRule || h.Where != quarantine.AtSender && !h.IsStored() || !c.rights.May(p, h.Rcpt, web.ReleaseRight))
+	return !p.All && c.rights.Over(p, h.Rcpt) < web.Helpdesk && (h.ByRule || IsElsewhere(h) || !c.rights.May(p, h.Rcpt, web.ReleaseRight))
 }
+
+// IsElsewhere reports whether a route has sent a message to a quarantine mailbox, from which nobody can release it.
+func IsElsewhere(h quarantine.Held) bool { return h.Where != quarantine.AtSender && !h.IsStored() }
 
 func heldError(err error) error {
 	switch {

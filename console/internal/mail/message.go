@@ -129,13 +129,11 @@ func (m *messageView) EntryPath() string { return heldmail.HeldShelf.Link(*m.Ent
 // waits reports whether the message can still be delivered from the quarantine.
 func (m *messageView) waits() bool {
 	e := m.Entry()
-	return e != nil && e.State != quarantine.Released && !isElsewhere(*e)
+	return e != nil && e.State != quarantine.Released && !heldmail.IsElsewhere(*e)
 }
 
 // IsElsewhere reports whether a route has sent the message to a quarantine mailbox.
-func (m *messageView) IsElsewhere() bool { return m.Entry() != nil && isElsewhere(*m.Entry()) }
-
-func isElsewhere(h quarantine.Held) bool { return !h.IsStored() && h.Where != quarantine.AtSender }
+func (m *messageView) IsElsewhere() bool { return m.Entry() != nil && heldmail.IsElsewhere(*m.Entry()) }
 
 // mayBePhishing reports whether that is suspected for any recipient.
 func (m *messageView) mayBePhishing() bool {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/console/internal/heldmail"
 	"sluice/quarantine"
 	"sluice/tracking"
 )
@@ -122,7 +123,7 @@ func (v *view) tellFuture(h quarantine.Held) (all []string) {
 		all = append(all, l.Text(cmp.Or(h.Refusal, "Its sender seems to have stopped trying. If you want the message, ask the sender to send it again.")))
 	}
 	switch {
-	case isElsewhere(h):
+	case heldmail.IsElsewhere(h):
 		return append(all, l.Text("It is in the mailbox for held mail. Whoever reads that mailbox can forward it."))
 	case h.Expires.IsZero():
 		return append(all, l.Text("Its sender takes it for delivered, so it stays here until somebody decides."))

@@ -98,7 +98,8 @@ func (v *view) listPossible(m *messageView) (can possible) {
 		v.addStoryActions(m, &can)
 	}
 	if m.Outgoing == nil || v.Staff() {
-		can.allow, can.block = v.makeAllow(m, &can), v.makeBlock(m)
+		reaches := v.listReaches(m.tableRow)
+		can.allow, can.block = v.makeAllow(m, &can, reaches), v.makeBlock(m, reaches)
 	}
 	return can
 }

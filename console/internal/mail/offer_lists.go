@@ -13,7 +13,7 @@ import (
 // These are the actions that put a message's sender on a list.
 
 // makeAllow returns the form that allows the sender, or nil. The page of a story has a button for each remedy.
-func (v *view) makeAllow(m *messageView, can *possible) *action {
+func (v *view) makeAllow(m *messageView, can *possible, reaches []web.MenuItem) *action {
 	s := m.Story
 	a, entries := &action{Path: s.Path()}, s.Remedies
 	if m.isStoryPage() && len(entries) > 0 {
@@ -29,6 +29,7 @@ func (v *view) makeAllow(m *messageView, can *possible) *action {
 			return nil
 		}
 		a = v.makeListForm(m, entries[0], v.nameAllowing(entries[0]), v.Language().Text("Allow this mailing list"))
+		a.Reaches = reaches
 	}
 	a.Title = v.nameAllowing(entries[0])
 	if entries[0].Entry == m.MailingList {
@@ -62,7 +63,7 @@ func (v *view) nameFor(owner string) string {
 }
 
 // makeBlock returns the form that blocks the sender, or nil. For a forged sender it has only the reason why it cannot.
-func (v *view) makeBlock(m *messageView) *action {
+func (v *view) makeBlock(m *messageView, reaches []web.MenuItem) *action {
 	entries, none := v.pages.proposeEntries(v.Call.Who, settings.Block, m.tableRow, false)
 	if len(entries) == 0 && none == errForgedFrom {
 		return &action{Notes: []remedy.Sentence{{Text: sayForged}}}
@@ -71,6 +72,7 @@ func (v *view) makeBlock(m *messageView) *action {
 		return nil
 	}
 	a := v.makeListForm(m, entries[0], v.Language().Text("Block this sender"), v.Language().Text("Block this mailing list"))
+	a.Reaches = reaches
 	v.warnOfBlock(a, m, entries[0].Entry)
 	return a
 }
@@ -97,7 +99,6 @@ func (v *view) makeListForm(m *messageView, r Remedy, ofSender, ofList string) *
 	if whole, _ := v.pages.proposeEntries(v.Call.Who, r.List, m.tableRow, true); len(whole) > 0 {
 		a.Buttons = append(a.Buttons, button{Text: ofList, Name: "mailing_list", Value: r.List})
 	}
-	a.Reaches = v.listReaches(m.tableRow)
 	return a
 }
 
