@@ -20,7 +20,7 @@ type Destination interface {
 	// Add offers the message for further recipients in the open transaction, and returns a reply to
 	// each.
 	Add(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error)
-	// Chunks reports whether the destination accepts content with bare CR and LF.
+	// Chunks reports whether the destination accepts content with bare CR and LF. Only stored mail can still have a bare CR.
 	Chunks() bool
 	// Begin prepares the destination for the message. If counted is true, Write and Commit get the
 	// content as it is sent by BDAT, else as it is sent after DATA, with dots stuffed.

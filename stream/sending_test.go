@@ -67,6 +67,21 @@ func TestSend(t *testing.T) {
 	}
 }
 
+// Stored mail has had its 250. If its server no longer takes BDAT, its line ends are repaired whatever bare_newline says.
+func TestSendRejectsNoLineEnd(t *testing.T) {
+	smtptest.CheckLeaks(t)
+	up := startServer(t, nil, func(s *smtptest.Server) { s.Extensions = nil })
+	s := startSluice(t, up, func(c *config) { c.Setup.BareNewline = stream.RejectBareNewline })
+	m := sendingTo(strings.NewReader("Subject: bare\r\n\r\na\n..b\rc\r\n"), "ann")
+	m.Counted = true
+	if replies, _ := s.server.Send(t.Context(), m); replies[0].Code != 250 {
+		t.Fatalf("got %v", replies)
+	}
+	if got := string(s.messages(1)[0].Content); got != "Subject: bare\r\n\r\na\r\n..b c\r\n" {
+		t.Errorf("came as %q", got)
+	}
+}
+
 func TestI2SendWithholdsTheEndAfterAReadError(t *testing.T) {
 	smtptest.CheckLeaks(t)
 	s := startSluice(t, startServer(t, nil))

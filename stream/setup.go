@@ -59,7 +59,7 @@ type BareNewline uint8
 
 const (
 	RejectBareNewline    BareNewline = iota // 550 5.5.2 after the true end of data
-	NormaliseBareNewline                    // LF becomes CRLF, CR a space
+	NormaliseBareNewline                    // LF and the CRs before it become CRLF, other CRs a space
 )
 
 // AuthresForged says what happens to an Authentication-Results field that a sender wrote in our

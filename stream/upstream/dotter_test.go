@@ -10,11 +10,13 @@ import (
 
 // octetsFor is the reference for a dotter.
 func octetsFor(content string) string {
-	text := strings.ReplaceAll(strings.ReplaceAll(content, "\r\n", "\n"), "\r", " ")
-	lines := strings.Split(text, "\n")
+	lines := strings.Split(content, "\n")
 	for i, line := range lines {
-		if strings.HasPrefix(line, ".") {
-			lines[i] = "." + line
+		for line = strings.TrimRight(line, "\r"); strings.Contains(line, "\r\r"); {
+			line = strings.ReplaceAll(line, "\r\r", "\r")
+		}
+		if lines[i] = strings.ReplaceAll(line, "\r", " "); strings.HasPrefix(line, ".") {
+			lines[i] = "." + lines[i]
 		}
 	}
 	return strings.Join(lines, "\r\n")
@@ -55,6 +57,16 @@ func checkDotter(t *testing.T, content string, cuts uint64) {
 	// Neither a server that drops NULs nor a lenient one may see an end of data in the output.
 	if seen := "\r\n" + strings.ReplaceAll(got, "\x00", ""); strings.Contains(seen, "\r\n.\r\n") {
 		t.Errorf("%q cut at %b: an end in %q", content, cuts, got)
+	}
+	if want != "" && !strings.HasSuffix(want, "\r\n") {
+		want += "\r\n"
+	}
+	got, err = inPieces(&dotter{complete: true}, content, cuts)
+	if _, wholeErr := inPieces(&dotter{complete: true}, content, 0); err == nil && got != want || (err != nil) != (wholeErr != nil) {
+		t.Errorf("%q cut at %b, completed: %q, %v, want %q", content, cuts, got, err, want)
+	}
+	if seen := "\r\n" + strings.ReplaceAll(got, "\x00", ""); strings.Contains(seen, "\r\n.\r\n") {
+		t.Errorf("%q cut at %b, completed: an end in %q", content, cuts, got)
 	}
 	got, err = inPieces(&dotter{reject: true}, content, cuts)
 	if strings.ContainsAny(strings.ReplaceAll(got, "\r\n", ""), "\r\n") {

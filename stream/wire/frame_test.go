@@ -12,6 +12,7 @@ import (
 // A reference implements the table in Framer's comment, octet by octet.
 type reference struct {
 	inside  bool // not at line start
+	afterLF bool // the last octet was a bare LF
 	line    int
 	pending []byte // octets whose meaning depends on the next one
 	content []byte
@@ -24,7 +25,7 @@ func (r *reference) step(c byte) {
 	r.pending = append(r.pending, c)
 	for len(r.pending) > 0 && !r.done {
 		s := string(r.pending)
-		if s == "\r" || !r.inside && (s == "." || s == ".\r") {
+		if s == "\r" || !r.inside && (s == "." || s == ".\r") || r.afterLF && s == "." {
 			return
 		}
 		switch {
@@ -34,9 +35,12 @@ func (r *reference) step(c byte) {
 		case !r.inside && s[0] == '.':
 			r.inside = true
 			r.take(1)
+		case r.afterLF && s == "..":
+			r.octet('.')
+			r.take(2)
 		case strings.HasPrefix(s, "\r\n"):
 			r.content = append(r.content, "\r\n"...)
-			r.inside, r.line = false, 0
+			r.inside, r.afterLF, r.line = false, false, 0
 			r.take(2)
 		default:
 			r.octet(s[0])
@@ -57,7 +61,7 @@ func (r *reference) octet(c byte) {
 		r.faults |= FaultNUL
 	}
 	r.content = append(r.content, c)
-	r.inside = true
+	r.inside, r.afterLF = true, c == '\n'
 	if r.line++; r.line > maxTextLine {
 		r.faults |= FaultLongLine
 	}
@@ -92,16 +96,22 @@ func referenceNULDot(p []byte) Fault {
 			continue
 		}
 		for _, before := range []string{"\r\n", "\n", ""} {
-			for _, line := range []string{".\r\n", ".\n", "..\r\n", "..\n"} {
-				end := before + line
-				if !bytes.HasPrefix(rest[i:], []byte(end)) || before == "" && i > 0 {
+			for _, dots := range []string{".", ".."} {
+				after, begins := bytes.CutPrefix(rest[i:], []byte(before+dots))
+				if !begins || before == "" && i > 0 {
+					continue
+				}
+				crs := len(after) - len(bytes.TrimLeft(after, "\r"))
+				if crs == len(after) || after[crs] != '\n' {
 					continue
 				}
 				first := from[i]
 				if before == "" {
 					first = 0 // the start of the data is a line end too
 				}
-				if bytes.IndexByte(p[first:from[i+len(end)-1]], 0) >= 0 {
+				// Normalise makes a space of CRs before a NUL. So a NUL that only follows several of them is harmless.
+				last := from[len(rest)-len(after)+min(crs, 1)]
+				if bytes.IndexByte(p[first:last], 0) >= 0 {
 					return FaultNULDot
 				}
 			}
@@ -112,10 +122,11 @@ func referenceNULDot(p []byte) Fault {
 
 // A scanned is the result of a Framer for some octets.
 type scanned struct {
-	content []byte
-	faults  Fault
-	n       int
-	done    bool
+	content    []byte
+	normalised []byte // piece by piece, as a session does it
+	faults     Fault
+	n          int
+	done       bool
 }
 
 // scanPieces passes p to a new Framer in pieces that end at cuts. As in a session, octets that were
@@ -133,7 +144,7 @@ func scanPieces(t testing.TB, p []byte, cuts []int) (s scanned) {
 			if len(piece) == 0 {
 				t.Fatalf("%q cut at %v: empty piece", p, cuts)
 			}
-			s.content = append(s.content, piece...)
+			s.content, s.normalised = append(s.content, piece...), Normalise(s.normalised, piece)
 		}
 		if rest := string(p[s.n+n : cut]); !s.done && rest != "" && rest != "\r" && rest != "." && rest != ".\r" {
 			t.Fatalf("%q cut at %v: left over %q", p, cuts, rest)
@@ -150,6 +161,25 @@ func compare(t testing.TB, p []byte, cuts []int, got scanned, want *reference) {
 	if got.done != want.done || got.n != want.n || got.faults != want.faults || !bytes.Equal(got.content, want.content) {
 		t.Fatalf("%q cut at %v:\n got done %v n %d faults %b content %q\nwant done %v n %d faults %b content %q", p, cuts,
 			got.done, got.n, got.faults, got.content, want.done, want.n, want.faults, want.content)
+	}
+	if !bytes.Equal(got.normalised, referenceNormalise(want.content)) {
+		t.Fatalf("%q cut at %v: normalised to %q", p, cuts, got.normalised)
+	}
+}
+
+// TestRepairHidesNoEnd repairs every short content that a Framer has no objection to. A server that
+// drops NULs must find no end of data in the result.
+func TestRepairHidesNoEnd(t *testing.T) {
+	for n := 1; n <= 7; n++ {
+		eachString(n, framerAlphabet, func(p []byte) { checkRepair(t, p) })
+	}
+}
+
+func checkRepair(t testing.TB, p []byte) {
+	got := scanPieces(t, p, nil)
+	sent := new(Stuffer).Append([]byte("\r\n"), got.normalised)
+	if got.faults&FaultNULDot == 0 && bytes.Contains(bytes.ReplaceAll(sent, []byte{0}, nil), []byte("\r\n.\r\n")) {
+		t.Fatalf("%q is sent as %q", p, sent)
 	}
 }
 
@@ -280,6 +310,10 @@ func TestFramer(t *testing.T) {
 		{"dot first, not stuffed", ".a\r\n.\r\n", "a\r\n", "", 0, true},
 		{"dot last", "a.\r\n.\r\n", "a.\r\n", "", 0, true},
 		{"dot behind LF", "a\n.\r\n.\r\n", "a\n.\r\n", "", FaultBareLF, true},
+		{"two dots behind LF, as Python sends one", "a\n..b\n...\r\n.\r\n", "a\n.b\n..\r\n", "", FaultBareLF, true},
+		{"one dot behind LF, as curl sends it", "a\n.b\r\n.\r\n", "a\n.b\r\n", "", FaultBareLF, true},
+		{"two dots behind LF do not become the end", "a\n..\r\nb", "a\n.\r\nb", "", FaultBareLF, false},
+		{"dot behind LF waits", "a\n.", "a\n", ".", FaultBareLF, false},
 		{"dot behind CR", "a\r.\r\n.\r\n", "a\r.\r\n", "", FaultBareCR, true},
 		{"dot LF", ".\n.\r\n", "\n.\r\n", "", FaultBareLF, false},
 		{"LF first", "\na\r\n.\r\n", "\na\r\n", "", FaultBareLF, true},
@@ -289,6 +323,7 @@ func TestFramer(t *testing.T) {
 		{"NUL in the CRLF behind the dot", ".\r\x00\nb", "\r\x00\nb", "", FaultNUL | FaultNULDot | FaultBareCR | FaultBareLF, false},
 		{"NUL in the CRLF before the dot", "a\r\x00\n.\r\nb", "a\r\x00\n.\r\nb", "", FaultNUL | FaultNULDot | FaultBareCR | FaultBareLF, false},
 		{"NUL before a dot between LFs", "a\n\x00.\nb", "a\n\x00.\nb", "", FaultNUL | FaultNULDot | FaultBareLF, false},
+		{"NUL before a dot and CR CR LF", "\x00.\r\r\nb", "\x00.\r\r\nb", "", FaultNUL | FaultNULDot | FaultBareCR, false},
 		// After normalising, the stuffed dot is gone and the second one stands alone.
 		{"NUL between two dots", ".\x00.\r\nb", "\x00.\r\nb", "", FaultNUL | FaultNULDot, false},
 		{"NUL and dots in text", "a\x00.\r\n.\x00b\r\n...\x00\r\n", "a\x00.\r\n\x00b\r\n..\x00\r\n", "", FaultNUL, false},
@@ -364,6 +399,7 @@ func FuzzFramer(f *testing.F) {
 	f.Add([]byte("a\x00"+strings.Repeat("x", 2*step)+"\r\n.\x00.\r\n.\r\n"), []byte{15, 15, 15, 15, 8, 1, 1, 1})
 	f.Add([]byte(strings.Repeat("x", 995)+"\r\n."+strings.Repeat("y", 999)), []byte{15, 15})
 	f.Fuzz(func(t *testing.T, p, how []byte) {
+		checkRepair(t, p)
 		want := referenceScan(p)
 		for _, cuts := range [][]int{nil, cutsOf(p, how)} {
 			compare(t, p, cuts, scanPieces(t, p, cuts), want)

@@ -49,6 +49,15 @@ func checkLiner(t testing.TB, p []byte, cuts []int) {
 	if n := l.Scan(p[at:], true); n != len(p)-at {
 		t.Fatalf("%q cut at %v: %d of %d octets at the end", p, cuts, n, len(p)-at)
 	}
+	var pieces Liner
+	var normalised []byte
+	at = 0
+	for _, cut := range cuts {
+		normalised, at = Normalise(normalised, pieces.Next(p[at:max(at, cut)], false)), max(at, cut)
+	}
+	if normalised = Normalise(normalised, pieces.Next(p[at:], true)); !bytes.Equal(normalised, referenceNormalise(p)) {
+		t.Fatalf("%q cut at %v: normalised to %q", p, cuts, normalised)
+	}
 	faults, crlf := referenceLines(p)
 	if l.Faults != faults || l.EndsInCRLF != crlf {
 		t.Fatalf("%q cut at %v: faults %b, ends in CRLF %v; want %b, %v", p, cuts, l.Faults, l.EndsInCRLF, faults, crlf)
@@ -104,10 +113,17 @@ func stuffPieces(content []byte, cuts []int) []byte {
 	return append(out, ".\r\n"...)
 }
 
-// checkStuffer checks that a Framer reads the stuffed content back.
+// checkStuffer checks that a Framer reads the stuffed content back. Of the dots after a bare LF, it takes the
+// first of several for stuffing: such content has to be normalised first, or sent by BDAT.
 func checkStuffer(t testing.TB, content []byte, cuts []int) {
 	p := stuffPieces(content, cuts)
-	want := bytes.Clone(content)
+	var want []byte
+	for i, c := range content {
+		followsBareLF := i > 0 && content[i-1] == '\n' && (i == 1 || content[i-2] != '\r')
+		if !followsBareLF || !bytes.HasPrefix(content[i:], []byte("..")) {
+			want = append(want, c)
+		}
+	}
 	if len(want) > 0 && !bytes.HasSuffix(want, []byte("\r\n")) {
 		want = append(want, "\r\n"...)
 	}
@@ -169,12 +185,12 @@ func BenchmarkStuffer(b *testing.B) {
 func referenceNormalise(p []byte) (out []byte) {
 	for i, c := range p {
 		switch {
-		case c == '\n' && (i == 0 || p[i-1] != '\r'):
+		case c == '\n':
 			out = append(out, "\r\n"...)
-		case c == '\r' && (i == len(p)-1 || p[i+1] != '\n'):
-			out = append(out, ' ')
-		default:
+		case c != '\r':
 			out = append(out, c)
+		case i+1 < len(p) && p[i+1] != '\r' && p[i+1] != '\n':
+			out = append(out, ' ')
 		}
 	}
 	return out

@@ -89,7 +89,8 @@ func TestI3OctetsThroughTheVault(t *testing.T) {
 		"8 bits and NUL":        {mail: " BODY=8BITMIME", sent: head + "\xff\xfe\x00ü\r\n"},
 		"UTF-8 addresses":       {mail: " SMTPUTF8", to: "jürgen@y.test", sent: "To: jürgen@y.test\r\n" + head},
 		"bare newlines":         {sent: head + "a\n.\nb\rc\r\n", want: head + "a\r\n.\r\nb c\r\n"},
-		"BDAT":                  {counted: true, sent: head + ".\r\n..\r\nbare\n.\ncr\rno end"},
+		"BDAT":                  {counted: true, sent: head + ".\r\n..\r\nbare\n.\n..\nno end"},
+		"BDAT with a bare CR":   {counted: true, sent: head + "bare\n..\ncr\rlf\nno end", want: head + "bare\n..\ncr lf\r\nno end"},
 		"over the window":       {sent: letter("offer", 1_500_000)},
 		"over the window, BDAT": {counted: true, sent: letter("offer", 1_500_000)},
 	} {
