@@ -46,6 +46,11 @@ func TestOffer(t *testing.T) {
 	learn("a", "a:1", wire.DSN, 1000000)
 	learn("b", "b:1", 0, 500000)
 	check("known to lack", 0, 1000000-wire.MaxTrace)
+	completing := *settings
+	completing.AddFinalCRLF = true
+	if got := p.Offer(&completing); got.Ext != always|wire.Chunking {
+		t.Errorf("if a last line end may be added: %b, want CHUNKING whatever the servers have", got.Ext)
+	}
 
 	rt, err := p.targets(context.Background(), settings, snapshot.Routes()[1], "")
 	if err != nil {

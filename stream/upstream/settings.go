@@ -16,6 +16,7 @@ type Settings struct {
 	MaxMessage int64           // octets of the largest message; 0: 50 MiB
 	// AddFinalCRLF completes a message that came by BDAT without a final CRLF if the
 	// server takes only DATA.
+	// With it, CHUNKING is offered whatever the servers have.
 	AddFinalCRLF bool
 	// RejectBareNewline refuses content with a bare CR or LF if the server takes only
 	// DATA; else it is normalised (RFC 5321 section 2.3.8).

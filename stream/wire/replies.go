@@ -80,7 +80,7 @@ var (
 	ReplyNoRequireTLS = own(550, "5.7.30", "Recipient's server does not support REQUIRETLS",
 		"the sender wants guaranteed TLS, and the server does not offer it", "")
 	ReplyNoFinalCRLF = own(554, "5.6.3", "Message must end in CRLF",
-		"the message came by `BDAT` and does not end in CRLF, but the server supports only `DATA`", "set `final_crlf: add`")
+		"with `final_crlf: refuse`: the message came by `BDAT` and does not end in CRLF, but the server supports only `DATA`", "remove that setting")
 )
 
 // The sender's own mistakes. Those that Postfix accepts by default are accepted here as
