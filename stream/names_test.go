@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"sluice/dns"
+	"sluice/filter"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
@@ -66,5 +67,43 @@ func TestNameInReceived(t *testing.T) {
 		if m := s.messages(n + 1)[n]; !strings.Contains(string(m.Content), want) {
 			t.Errorf("no %s in %.200s", want, m.Content)
 		}
+	}
+}
+
+// nameReader reports the client's host name that it is given with a message.
+type nameReader struct{ names chan<- string }
+
+func (nameReader) Name() string { return "names" }
+
+func (r nameReader) Open(s *filter.Session, _ *filter.Envelope, _ *filter.Channel) filter.Scanner {
+	r.names <- s.PTR
+	return nil
+}
+
+// Scanners get the host name with each message, also if it was not in the cache when the client connected.
+func TestContentModulesGetTheName(t *testing.T) {
+	smtptest.CheckLeaks(t)
+	names := make(chan string, 1)
+	chain, err := filter.New(filter.Entry{Module: nameReader{names}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := startSluice(t, startServer(t, nil), clientsFrom(t, nil, append(named, "9.2.0.192.in-addr.arpa. silent")...),
+		func(c *config) { c.Setup.Chain = chain })
+	for addr, want := range map[string]string{"192.0.2.7": "mail.x.test", "192.0.2.9": ""} {
+		c := dialFrom(t, s, addr)
+		for range 2 {
+			c.Envelope("a@x.test", "b@y.test")
+			if want != "" { // the answer has come before the data
+				if _, err := s.server.DNS.HostName(t.Context(), netip.MustParseAddr(addr)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			c.Data("Subject: x\r\n\r\n")
+			if got := <-names; got != want {
+				t.Errorf("%s: got %q, want %q", addr, got, want)
+			}
+		}
+		c.Quit()
 	}
 }
