@@ -1,0 +1,25 @@
+# The samples were written with these settings, but for the addresses, tracking.subjects and a digest. Tests add a store.
+hostname: mx.test
+listeners: [{address: "127.0.0.1:0"}]
+admin: {address: "127.0.0.1:0"}
+routes:
+  - {domains: [school.test], servers: [{address: "127.0.0.1:9"}], tls: none}
+  - {domains: [firm.test, branch.test], servers: [{address: "127.0.0.1:9"}], tls: none, spool: {after: 0s}}
+  - {name: customers, servers: [{address: "127.0.0.1:9"}], tls: none}
+tenants:
+  - {name: school, domains: [school.test], admins: [it@school.test], quarantine: sender}
+  - name: firm
+    domains: [firm.test, branch.test]
+    domain_settings: {branch.test: {alias_of: firm.test}}
+    aliases: {info@branch.test: sue@firm.test}
+    mailboxes: {lea@firm.test: {copies: true}}
+aliases_at_server: true
+provision: {route: customers}
+dns: {servers: ["127.0.0.1:9"], timeout: 1s}
+thresholds: {tag: 8, quarantine: 10, reject: 30}
+user_rules: [{name: offer, when: 'header("subject") contains "offer"', score: 12}]
+quarantine: vault
+digest: {at: []}
+reports: {spam: spam@report.test, keep: 7d}
+vault: {key: AGE-SECRET-KEY-1PK42D5ZDR585FZUM3PM0GWE6RLAA2QTK9T0HTWNFGCQD2Z3XGTMQSZGWMM}
+console: {secret: console-secret-of-the-released-samples, operators: [ops@school.test]}
