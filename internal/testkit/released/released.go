@@ -23,16 +23,17 @@ import (
 type Release string
 
 const (
-	First   Release = "d1e4c584"
-	Second  Release = "3b7d52a5"
-	Third   Release = "ad202946"
-	Fourth  Release = "f0e5c3d8"
-	Fifth   Release = "fff119cf"
-	Sixth   Release = "8725c83b"
-	Seventh Release = "8408f020"
-	Eighth  Release = "58c5d326"
-	Ninth   Release = "12bc94a6"
-	Tenth   Release = "51097c69"
+	First    Release = "d1e4c584"
+	Second   Release = "3b7d52a5"
+	Third    Release = "ad202946"
+	Fourth   Release = "f0e5c3d8"
+	Fifth    Release = "fff119cf"
+	Sixth    Release = "8725c83b"
+	Seventh  Release = "8408f020"
+	Eighth   Release = "58c5d326"
+	Ninth    Release = "12bc94a6"
+	Tenth    Release = "51097c69"
+	Eleventh Release = "7268f5f0"
 
 	// Trial has the samples that Third wrote for an installation without tenants. It has no tokens of its own.
 	Trial = Third + "/trial"
@@ -48,7 +49,7 @@ func Keys() seal.Keys { return seal.New([]byte("console-secret-of-the-released-s
 
 // Each runs f as a subtest for each release.
 func Each(t *testing.T, f func(t *testing.T, r Release)) {
-	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth} {
+	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth, Eleventh} {
 		t.Run(string(r), func(t *testing.T) { f(t, r) })
 	}
 }
