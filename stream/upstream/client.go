@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,6 +60,18 @@ func (c *Client) heloOr(ours string) string {
 	return c.Helo
 }
 
+// hostName matches labels of letters, digits and underscores, with hyphens only inside.
+var hostName = regexp.MustCompile(`^\w+(?:(?:\.|-+)\w+)*$`)
+
+// chooseName returns the verified name, or "" if Postfix would refuse XCLIENT for it at each
+// attempt. The DNS allows more than a host name does, such as a slash, or only digits.
+func (c *Client) chooseName() string {
+	if !hostName.MatchString(c.PTR) || strings.Trim(c.PTR, "0123456789.") == "" {
+		return ""
+	}
+	return c.PTR
+}
+
 const (
 	// identityValue is the longest encoded value that we send in XCLIENT and XFORWARD, in octets.
 	// Two such values and the rest fit a line of 512 octets.
@@ -85,7 +98,7 @@ func appendAttribute(b []byte, known []string, name, value string) []byte {
 
 // appendTo adds the attributes that XCLIENT and XFORWARD have in common.
 func (c *Client) appendTo(b []byte, known []string) []byte {
-	b = appendAttribute(b, known, "NAME", c.PTR)
+	b = appendAttribute(b, known, "NAME", c.chooseName())
 	addr := c.Addr.Addr().Unmap()
 	text := ""
 	switch {

@@ -277,6 +277,21 @@ func TestRouteToSelf(t *testing.T) {
 	}
 }
 
+func TestNameThatPostfixRefusesIsUnavailable(t *testing.T) {
+	for name, isSent := range map[string]bool{
+		"mail.x.test": true, "Pc_7.xn--bcher-kva.test": true, "7.2.0.192.x.test": true, "localhost": true,
+		"0/25.x.test": false, "*.x.test": false, "-a.x.test": false, "a-.x.test": false, "a.-x.test": false, "a.test-": false, "192.0.2.7": false,
+	} {
+		want := " NAME=" + unavailable
+		if isSent {
+			want = " NAME=" + name
+		}
+		if got := string((&Client{PTR: name}).appendTo(nil, []string{"NAME"})); got != want {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
 func TestIdentity(t *testing.T) {
 	other := testClient()
 	other.Addr, other.Helo, other.PTR = netip.MustParseAddrPort("[2001:db8::1]:99"), "a b\r\nQUIT=+", ""
