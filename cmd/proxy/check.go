@@ -235,10 +235,16 @@ func (metricsCommand) Run(a *app) error   { return a.print(daemon.MetricsReferen
 func (rulesCommand) Run(a *app) error     { return a.print(assemble.RulesReference()) }
 func (gtubeCommand) Run(a *app) error     { return a.print(literal.GTUBE() + "\n") }
 
-// printNotes names those who have rights in tenants because of the top level, where mail text goes, and the settings that are
-// not in force. These are notes and no warnings: they may well be meant, and then nothing could end them for --strict.
+// printNotes names those who have rights in tenants because of the top level, where mail text goes, a Postfix that rewrites
+// headers, and the settings that are not in force. These are notes and no warnings: they may well be meant, and then nothing
+// could end them for --strict.
 func (c *checkConfigCommand) printNotes(a *app, l *assemble.Loaded, warnings config.Problems) error {
-	for _, note := range append(l.ListNotes(), l.Locate(l.Review(l.Policy).List(), warnings, assemble.MostNotes)...) {
+	notes := l.ListNotes()
+	// This does not wait for --connect, as each upgrade begins with the plain command.
+	for _, text := range setup.CheckRewriting(a.ctx, setup.ThisHost(), l.Policy.Routes()) {
+		notes = append(notes, l.ProblemAt("routes", text, true))
+	}
+	for _, note := range append(notes, l.Locate(l.Review(l.Policy).List(), warnings, assemble.MostNotes)...) {
 		if !c.JSON {
 			fmt.Fprintln(a.stdout, assemble.FormatNote(note))
 		} else if err := json.NewEncoder(a.stdout).Encode(withSeverity(note, "note")); err != nil {

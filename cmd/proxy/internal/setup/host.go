@@ -99,6 +99,14 @@ func (h *Host) has(name string) bool {
 	return err == nil
 }
 
+func (h *Host) canRead(name string) bool {
+	f, err := os.Open(h.path(name))
+	if err == nil {
+		f.Close()
+	}
+	return err == nil
+}
+
 // findZone returns the name of the host's time zone, or "" if it is UTC or not known.
 func (h *Host) findZone() string {
 	link, _ := os.Readlink(h.path("/etc/localtime")) // systemd requires a link

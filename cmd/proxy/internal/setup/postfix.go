@@ -32,8 +32,8 @@ type postfix struct {
 
 var domainSettings = []string{"mydestination", "virtual_mailbox_domains", "virtual_alias_domains", "relay_domains"}
 
-// readPostfix returns nil if this host has no Postfix with a configuration.
-func readPostfix(ctx context.Context, h *Host) *postfix {
+// readPostfixSettings reads main.cf and master.cf. It returns nil if this host has no Postfix with a configuration.
+func readPostfixSettings(ctx context.Context, h *Host) *postfix {
 	out, err := h.Run(ctx, nil, "postconf", "-x")
 	if err != nil {
 		return nil
@@ -49,6 +49,15 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 		if words := strings.Fields(line); len(words) > programColumn {
 			p.services = append(p.services, words)
 		}
+	}
+	return p
+}
+
+// readPostfix is readPostfixSettings with the version and the tables.
+func readPostfix(ctx context.Context, h *Host) *postfix {
+	p := readPostfixSettings(ctx, h)
+	if p == nil {
+		return nil
 	}
 	p.version, _ = h.Run(ctx, nil, "postconf", "-dh", "mail_version") // main.cf may name a false one, for the greeting
 	p.origin = p.readOrigin(h)

@@ -104,6 +104,11 @@ func (p *Plan) sortChecks(found []checked) (urgent string, notes []string, publi
 			notes = append(notes, c.Message)
 		}
 	}
+	if p.postfix != nil && p.host.isOwn(p.server.Address) && !p.server.needsHeader() {
+		for _, note := range p.postfix.listRewritingNotes(p.server.Address, p.server.Identity == xclient) {
+			urgent += note + "\n"
+		}
+	}
 	if step := p.server.admission(); step != "" && !strings.Contains(urgent, step) {
 		urgent += step + "\n"
 	}

@@ -26,6 +26,7 @@ var changedSettings = []struct {
 	{"inet_protocols", regexp.MustCompile(`^ipv6$`), true, "Without IPv4 it cannot listen at 127.0.0.1, and would not start. Set that to all."},
 	{"smtpd_sasl_auth_enable", regexp.MustCompile(`(?i)yes`), false, "Sluice offers no login at port 25. Clients on other hosts that log in there have to use port 587."},
 	{"", regexp.MustCompile(`permit_tls_\w*clientcerts|check_ccert_access`), false, "Sluice cannot pass on a client's certificate. Clients that rely on theirs need another port."},
+	{"", regexp.MustCompile(anyInterface), false, "Behind Sluice that permits every client, so the checks after it end. Write permit_mynetworks in its place."},
 	{"", regexp.MustCompile(`permit_mx_backup`), false, `Name the domains for which this host is a backup MX after "sluice setup". Mail for others waits in shadow mode, and is rejected after it.`},
 	{"", regexp.MustCompile(`reject_unknown_reverse_client_hostname`), false, `That ends now. To have Sluice do it, write "rules: {connection.ptr_missing: {action: reject}}".`},
 	{"", regexp.MustCompile(`check_reverse_client_hostname_\w*access`), false, "That check will see only names that lead back to the client's address."},
