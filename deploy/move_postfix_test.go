@@ -1,6 +1,8 @@
 package main
 
 import (
+	"crypto/rand"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,6 +29,7 @@ var postfixHosts = []hostKind{
 			{to: "kim@far.test", swaks: "--server mx", alone: atFar},
 			{to: "ann@localhost", swaks: "--server 127.0.0.1 --auth PLAIN --auth-user ann --auth-password secret", alone: inMailbox}},
 		says: []string{"is not filtered", "smtpd_sasl_auth_enable"},
+		then: checkRewriting,
 		last: checkSharedPort,
 	},
 	{
@@ -148,6 +151,7 @@ func movePostfixHosts(t *testing.T) {
 	d.run("rm /usr/bin/sluice /etc/systemd/system/sluice*\n" + readManual(t).install)
 	moveHosts(d, byHand, []hostKind{{name: "by hand", probes: probes, then: func(d *debian) {
 		d.wantFate(probe{to: localProgram.to, swaks: "--server 127.0.0.1:10025"}, atFar)
+		d.wantOnlyLocalHeadersCompleted()
 	}}})
 	moveHosts(d, bySetup, postfixHosts)
 }
@@ -176,6 +180,50 @@ func (d *debian) wantFate(p probe, want fate) {
 	if got, reply := d.sendProbe(p); got != want {
 		d.t.Errorf("%+v is %s, want %s: %s", p, got, want, reply)
 	}
+}
+
+// keepsStrangersHeader reports whether a From without a domain arrives from outside as it was sent.
+func (d *debian) keepsStrangersHeader(client string) bool {
+	d.t.Helper()
+	name := rand.Text()
+	d.wantFate(probe{client: client, from: name + " <kim>"}, inMailbox)
+	return strings.Contains(awaitFile(d.t, hostRoot+"/home/ann", name), name+" <kim>")
+}
+
+// wantOnlyLocalHeadersCompleted also sends as a local program does that uses the port for Sluice.
+func (d *debian) wantOnlyLocalHeadersCompleted() {
+	d.t.Helper()
+	if !d.keepsStrangersHeader("198.18.1.1") {
+		d.t.Error("Postfix has rewritten a stranger's From")
+	}
+	name := rand.Text()
+	d.wantFate(probe{swaks: "--server 127.0.0.1:10025 --header 'From: " + name + " <root>'"}, inMailbox)
+	d.want(awaitFile(d.t, hostRoot+"/home/ann", name), name+" <root@example.test>")
+	d.run("sluice check-config > said; ! grep postconf said")
+}
+
+// checkRewriting sees that a stranger's header stays after setup, after the command that check-config gives to a host
+// without the option, and after the commands for the first host of a cluster.
+func checkRewriting(d *debian) {
+	d.want(d.run("postconf -F 127.0.0.1:10025/inet/chroot"), "= y")
+	d.wantOnlyLocalHeadersCompleted()
+
+	d.run("postconf -PX 127.0.0.1:10025/inet/local_header_rewrite_clients; systemctl restart postfix")
+	if d.keepsStrangersHeader("198.18.2.1") {
+		d.t.Error("Postfix needs no option to leave a stranger's From alone")
+	}
+	_, remedy, _ := strings.Cut(d.run("sluice check-config | grep postconf"), "run: ")
+	d.run(remedy)
+	clients := 0 // each try has its own, as the session that Sluice keeps for a client has the settings of its start
+	await(d.t, "Postfix's reload", func() bool {
+		clients++
+		return d.keepsStrangersHeader(fmt.Sprint("198.18.3.", clients))
+	})
+	d.wantOnlyLocalHeadersCompleted()
+
+	d.run("cp -p /etc/sluice/sluice.yaml alone.yaml\n" + readBlocks(d.t, "cluster.md", "### Prepare the first host")[0] + "sluice reload")
+	d.wantOnlyLocalHeadersCompleted()
+	d.run("cp -p alone.yaml /etc/sluice/sluice.yaml; sluice reload; postconf -MX 192.0.2.1:10025/inet; systemctl restart postfix")
 }
 
 // sendBeforeStart lets a local program send whenever Postfix is about to start: in a restart, and after a boot.

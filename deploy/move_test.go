@@ -36,6 +36,7 @@ const (
 // A probe is a message to port 25. What it leaves empty is as in a stranger's letter to Ann.
 type probe struct {
 	to, helo string
+	from     string // the header field
 	client   string // its IP address
 	swaks    string // options with which a program on the host sends it instead
 	isClear  bool   // no STARTTLS
@@ -189,6 +190,7 @@ func (p probe) sendFromOutside(mark string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(text, "From: pat@sender1.test\nTo: %s\nDate: %s\nMessage-ID: <%s@sender1.test>\nSubject: Minutes\n\n%s\n", p.to, time.Now().Format(time.RFC1123Z), mark, harmless)
+	fmt.Fprintf(text, "From: %s\nTo: %s\nDate: %s\nMessage-ID: <%s@sender1.test>\nSubject: Minutes\n\n%s\n",
+		cmp.Or(p.from, "pat@sender1.test"), p.to, time.Now().Format(time.RFC1123Z), mark, harmless)
 	return text.Close()
 }
