@@ -83,8 +83,11 @@ var postfixHosts = []hostKind{
 			d.run(readManual(d.t).relay + "systemctl restart postfix")
 			d.wantFate(localProgram, atFar)
 			awaitFile(d.t, farMail, "s=sluice")
+			d.want(d.run(showConcurrency), "= 20\n")
 		},
 	},
+	keepsConcurrency("smtp_initial_destination_concurrency", "20"),
+	keepsConcurrency("initial_destination_concurrency", "2"),
 	{
 		name: "the PROXY protocol, and rules about HELO",
 		prepare: `postconf -e 'smtpd_helo_restrictions=permit_mynetworks check_helo_access inline:{mx.example.test=REJECT} reject_non_fqdn_helo_hostname'
@@ -113,6 +116,21 @@ var postfixHosts = []hostKind{
 		flags:   "--force",
 		probes:  []probe{toAnn},
 	},
+}
+
+const showConcurrency = "postconf -x smtp_initial_destination_concurrency"
+
+// keepsConcurrency returns a host whose own value outlasts the commands of setup and of the manual, in both directions.
+func keepsConcurrency(setting, value string) hostKind {
+	return hostKind{
+		name:    "its own " + setting,
+		prepare: "postconf -e " + setting + "=" + value,
+		then: func(d *debian) {
+			d.run(findCommands(d.t, d.run("sluice setup --apply"), "Let Postfix send") + readManual(d.t).relay)
+			d.want(d.run(showConcurrency), "= "+value+"\n")
+		},
+		last: func(d *debian) { d.run(findCommands(d.t, d.run("cat /etc/sluice/setup.txt"), "The way back")) },
+	}
 }
 
 func movePostfixHosts(t *testing.T) {

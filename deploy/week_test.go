@@ -99,7 +99,7 @@ func liveWithRecommendations(t *testing.T) {
 	report := w.run("cat /etc/sluice/setup.txt")
 	w.want(report, "/etc/dovecot/sluice/junk.sieve")
 	w.want(report, strings.Split(w.manual.protect+w.manual.back, "\n")...)
-	w.want(out, strings.Split(regexp.MustCompile(`.* \|\| `).ReplaceAllString(w.manual.relay, ""), "\n")...) // setup knows the condition
+	w.want(out, strings.Split(regexp.MustCompile(`.* \|\|\s+`).ReplaceAllString(w.manual.relay, ""), "\n")...) // setup knows the condition
 	const button = "Switch protection on"
 	w.want(report, "TAKEN AS")
 	w.want(out, button, "outlive a restart")

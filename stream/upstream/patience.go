@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// A client has few connections: Postfix opens 20. If all of them waited for a server that never
-// answers, no other mail would leave. So a domain that has answered nobody for the time of patience
-// is late. One transaction without accepted recipients, the scout, waits on. All others give up.
+// A client has few connections: Postfix opens up to 20, but begins with 5 unless it is told
+// otherwise, as by setup's command. If all of them waited for a server that never answers, no other
+// mail would leave. So a domain that has answered nobody for the time of patience is late. One
+// transaction without accepted recipients, the scout, waits on. All others give up.
 
 const (
 	// learnedSpan is how long a domain that answered late has twice that time: a day.

@@ -246,7 +246,7 @@ func TestWayBack(t *testing.T) {
 	)
 	for name, c := range map[string]struct{ settings, services, want string }{
 		"by setup": {"relayhost = [127.0.0.1]:10036\nmaster_service_disable = smtp/inet", port25 + amavis + moved + " -o " + trustSluice,
-			formatUnsetRelayhost("[127.0.0.1]:10036") + "; postconf -X master_service_disable; " + restore},
+			formatUnset("relayhost", "[127.0.0.1]:10036") + "; postconf -X master_service_disable; " + restore},
 		"own smart host": {"relayhost = [smtp.provider.test]:10036\nmaster_service_disable = submission/inet, smtp/inet", port25 + moved,
 			"postconf -e 'master_service_disable=submission/inet'; " + restore},
 		"by hand":     {"", moved, "postconf -X master_service_disable; postconf -Me 'smtp/inet=smtp inet n - y - - smtpd'; " + restore},

@@ -237,6 +237,33 @@ func TestRelayhostIsNotProposedWhereItWouldHarm(t *testing.T) {
 	}
 }
 
+func TestOnlyOurConcurrencyIsSetAndUndone(t *testing.T) {
+	for name, c := range map[string]struct {
+		written         string
+		isSet, isUndone bool
+	}{
+		"none": {"", true, false},
+		"own":  {"20\n", false, false},
+		"ours": {moreWithRelayhost + "\n", false, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHost(t)
+			h.movePostfix(h.server)
+			h.outputs[askConcurrency] = c.written
+			out := h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
+			if wantWords(t, out, "relayhost="); strings.Contains(out, firstConnections+"="+moreWithRelayhost) != c.isSet {
+				t.Error(out)
+			}
+			undo := formatUnset(firstConnections, moreWithRelayhost)
+			wantWords(t, h.readReport(), undo) // it is written before the value is set
+			var back strings.Builder
+			if err := PrintWayBack(t.Context(), &h.Host, &back); err != nil || strings.Contains(back.String(), undo) != c.isUndone {
+				t.Errorf("%v\n%s", err, &back)
+			}
+		})
+	}
+}
+
 func TestSplitListKeepsItemsWhole(t *testing.T) {
 	pieces := []string{"a.test", "hash:/t", "inline:{a=1, {b = 2}}", "[::1]/128"}
 	random := rand.New(rand.NewPCG(3, 4))

@@ -17,6 +17,8 @@ type postfix struct {
 	services []service
 	version  string // as in "3.5.25"
 
+	concurrency string // what main.cf has for firstConnections and for its default, unexpanded
+
 	domains    []string // for which it takes mail
 	subdomains []string // likewise, as in ".example.test"
 	local      []string // those that system users have, also localhost
@@ -60,6 +62,7 @@ func readPostfix(ctx context.Context, h *Host) *postfix {
 		return nil
 	}
 	p.version, _ = h.Run(ctx, nil, "postconf", "-dh", "mail_version") // main.cf may name a false one, for the greeting
+	p.concurrency, _ = h.Run(ctx, nil, "postconf", "-nh", firstConnections, "initial_destination_concurrency")
 	p.origin = p.readOrigin(h)
 	seen := map[string]bool{}
 	for _, name := range domainSettings {

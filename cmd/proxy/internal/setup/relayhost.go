@@ -13,6 +13,14 @@ import (
 	"sluice/internal/ui/shell"
 )
 
+const (
+	// firstConnections is the setting for how many connections Postfix opens to its smart host at first. With the usual 5,
+	// five slow domains hold up all mail.
+	firstConnections = "smtp_initial_destination_concurrency"
+	// moreWithRelayhost is our value for it. The way back can tell it from an administrator's own 20.
+	moreWithRelayhost = "${relayhost?{20}:{5}}"
+)
+
 func (p *Plan) relayhost() string { return "[127.0.0.1]" + strings.TrimPrefix(p.relay, "127.0.0.1") }
 
 // findRelayObstacle returns the setting because of which the Postfix behind Sluice cannot simply send through it, or "".
@@ -68,6 +76,9 @@ func (p *Plan) formatSending() string {
 	if setting := p.findRelayObstacle(); setting != "" {
 		return "Because of Postfix's " + setting + ", its mail is not signed:\n   see " + manual.Folder + "/install.md#let-postfix-send-through-sluice.\n"
 	}
-	return "Let Postfix send through Sluice, which signs its mail:\n" +
-		formatCommands(`[ -n "$(postconf -h relayhost)" ] || postconf -e `+shell.QuoteWord("relayhost="+p.relayhost()), "postfix reload")
+	commands := []string{`[ -n "$(postconf -h relayhost)" ] || postconf -e ` + shell.QuoteWord("relayhost="+p.relayhost())}
+	if p.postfix.concurrency == "" {
+		commands = append(commands, "postconf -e "+shell.QuoteWord(firstConnections+"="+moreWithRelayhost))
+	}
+	return "Let Postfix send through Sluice, which signs its mail:\n" + formatCommands(append(commands, "postfix reload")...)
 }

@@ -65,7 +65,10 @@ func (p *postfix) listUndo(configuration string) (commands []string) {
 	}
 	relayhost := p.settings["relayhost"]
 	if m := loopbackPort.FindStringSubmatch(relayhost); m != nil && isNamed(m[1]) {
-		commands = append(commands, formatUnsetRelayhost(relayhost))
+		commands = append(commands, formatUnset("relayhost", relayhost))
+	}
+	if strings.Contains(p.concurrency, moreWithRelayhost) {
+		commands = append(commands, formatUnset(firstConnections, moreWithRelayhost))
 	}
 	moved := p.selectServices(func(s service) bool {
 		return s.isOnLoopback() && !s.hasPort(25) && (s.trustsSluice() || isNamed(s[nameColumn]))
@@ -81,9 +84,9 @@ func (p *postfix) listUndo(configuration string) (commands []string) {
 	return nil
 }
 
-// formatUnsetRelayhost returns a command that leaves any other smart host as it is.
-func formatUnsetRelayhost(ours string) string {
-	return `[ "$(postconf -h relayhost)" != ` + shell.QuoteWord(ours) + ` ] || postconf -X relayhost`
+// formatUnset returns a command that removes a setting, and leaves any value but ours as it is.
+func formatUnset(setting, ours string) string {
+	return fmt.Sprintf(`[ "$(postconf -h %s)" != %s ] || postconf -X %[1]s`, setting, shell.QuoteWord(ours))
 }
 
 // formatOpen returns the command that turns the services of port 25 on again.
