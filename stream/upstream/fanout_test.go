@@ -89,7 +89,7 @@ func TestFanoutUncertainForEach(t *testing.T) {
 	wantReplies(t, replies, "451 4.4.2", "250", "250")
 }
 
-// Counted content is converted for servers without CHUNKING, and each group has its own.
+// Counted content is converted for DATA, and each group has its own.
 func TestFanoutGroups(t *testing.T) {
 	o := newOutside(t)
 	plain, chunks := o.domain("plain.test", &smtptest.Server{}), o.domain("chunks.test", &smtptest.Server{Extensions: []string{"CHUNKING"}})
@@ -123,6 +123,31 @@ func TestFanoutGroups(t *testing.T) {
 	if len(all) != 4 || calls != 2 {
 		t.Errorf("%d messages of %d contents", len(all), calls)
 	}
+}
+
+func TestOutgoingMailLeavesByDATA(t *testing.T) {
+	o, s := newOutside(t), &smtptest.Server{Extensions: []string{"PIPELINING", "CHUNKING"}}
+	o.domain("y.test", s)
+	for i, content := range []string{letter, letter + strings.Repeat(".\r\n..two\r\n", convertPiece/4)} {
+		if r := o.sendCounted("pat@y.test", content); !isAccepted(r) {
+			t.Fatalf("%d octets: %v", len(content), r)
+		}
+		if m := s.Messages()[i]; m.BDAT || string(m.Content) != content {
+			t.Errorf("%d of %d octets have arrived, by BDAT: %t", len(m.Content), len(content), m.BDAT)
+		}
+	}
+}
+
+func TestWaitFor354EndsWithTheCommit(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		v := newVirtual(t, slowAt("slow.test", "DATA\r\n", never))
+		v.settings.Timeouts.Data = time.Hour
+		deadline := in(time.Minute)
+		wantReplies(t, []wire.Reply{v.sendCounted("pat@x.slow.test", letter)}, "451 4.4.2")
+		if time.Now().After(deadline) { // in virtual time
+			t.Error("the client's reply is late")
+		}
+	})
 }
 
 func TestI2FanoutClosedBeforeCommit(t *testing.T) {

@@ -134,6 +134,9 @@ func (u *session) hello(settings *Settings, name string) *dialError {
 	}
 	if r.Class() == 2 {
 		u.ehlo = wire.ParseEHLO(r)
+		if u.pool.host.remote {
+			u.ehlo.Ext &^= wire.Chunking // QUIRK: some offer it and refuse BDAT, which Postfix never sends
+		}
 		return nil
 	}
 	if r.Class() == 5 && !u.lmtp() {

@@ -26,6 +26,30 @@ func (o *outside) sendCounted(to, content string) wire.Reply {
 	return replies[0]
 }
 
+// sendIncoming returns what sendCounted is for the site's own server s. Large content goes in two chunks.
+func sendIncoming(t *testing.T, s *smtptest.Server) func(to, content string) wire.Reply {
+	p, settings, rt := New(nil, nil, nil), new(Settings{Hostname: "mx.test"}.WithDefaults()), testRoute(s.Addr())
+	t.Cleanup(p.Close)
+	return func(to, content string) wire.Reply {
+		d := p.Deliver(settings, rt, testMail(t), nil)
+		defer d.Close()
+		replies, err := d.Open(t.Context(), testRcpts(t, to))
+		if err == nil {
+			err = d.Begin(t.Context(), true)
+		}
+		if err == nil && len(content) > convertPiece {
+			err, content = d.Write(t.Context(), net.Buffers{[]byte(content[:convertPiece])}), content[convertPiece:]
+		}
+		if err == nil {
+			replies, err = d.Commit(t.Context(), net.Buffers{[]byte(content)}, in(time.Minute))
+		}
+		if err != nil {
+			return wire.ReplyFor(err)
+		}
+		return replies[0]
+	}
+}
+
 func TestSessionLimitIsLearned(t *testing.T) {
 	large := letter + strings.Repeat("0123456789\r\n", 10_000)
 	for name, c := range map[string]struct {
@@ -53,8 +77,12 @@ func TestSessionLimitIsLearned(t *testing.T) {
 				s.Extensions = []string{"PIPELINING", "CHUNKING"}
 			}
 			o.domain("y.test", s)
+			send := o.sendCounted
+			if c.chunking { // only incoming mail goes by BDAT
+				send = sendIncoming(t, s)
+			}
 			for i := range 20 {
-				if r := o.sendCounted("pat@y.test", c.content); !isAccepted(r) {
+				if r := send("pat@y.test", c.content); !isAccepted(r) {
 					t.Fatalf("message %d: %v", i+1, r)
 				}
 			}
