@@ -93,7 +93,7 @@ func (u *session) checkSurplus() error {
 	if n := min(len(rest), len("421")); string(rest[:n]) != "421"[:n] {
 		return u.fault(errReplyGarbled)
 	}
-	if _, n, err := wire.ParseReply(rest); err == wire.ErrReply || err == nil && n < len(rest) {
+	if _, n, err := u.parseReply(rest); err == wire.ErrReply || err == nil && n < len(rest) {
 		return u.fault(errReplyGarbled)
 	}
 	_ = u.fault(errGone)
@@ -129,7 +129,7 @@ func (u *session) read(fast int) (wire.Reply, error) {
 				u.in.Use(n)
 				return r, nil
 			}
-			r, n, err := wire.ParseReply(b)
+			r, n, err := u.parseReply(b)
 			if err == nil {
 				r = r.Sanitised()
 				u.learnReply(b[:n], r)
