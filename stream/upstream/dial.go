@@ -44,6 +44,7 @@ func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*ses
 			before := pl.good.Swap(&addr)
 			isOutgoingFallback := p.relay != nil && pl.route.MX && addrs[0].Is4() && !hangsAgain(why, before)
 			u.spent = addr.Is6() && (isOutgoingFallback || pl.prefersIPv4()) // so that the next message tries IPv4 again
+			u.hasTwin = slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a != addr && a.Is4() == addr.Is4() })
 			u.bind(ctx)
 			return u, nil
 		}
@@ -76,7 +77,7 @@ func (p *Servers) dialAddress(ctx context.Context, pl *pool, r *request, addr ne
 // reachable returns the addresses at which the pool's host is tried, in order.
 func (p *Servers) reachable(ctx context.Context, pl *pool, r *request) ([]netip.Addr, *dialError) {
 	if p.relay != nil && pl.route.MX {
-		return p.relay.addresses(ctx, pl, r.settings)
+		return p.relay.addresses(ctx, pl, r)
 	}
 	addrs, err := p.addresses(ctx, pl)
 	if err != nil {
@@ -187,7 +188,7 @@ func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.
 		return nil, fault
 	}
 	u := &session{
-		c: conn.New(raw), pool: pl, state: fresh, addr: remote.String(),
+		c: conn.New(raw), pool: pl, state: fresh, addr: remote.String(), ip: addr,
 		times: &r.settings.Timeouts, holder: r.client, born: p.now(),
 	}
 	if p.relay != nil {

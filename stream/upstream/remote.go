@@ -43,8 +43,9 @@ type farRequest struct {
 	noWait bool             // the transaction has other connections, so it must not wait for a slot
 	found  func(*targetSet) // is told the domain's servers; may be nil
 	stall  *stall           // watches the commit; nil before that
-	// avoided is a server that has deferred the recipients, and is not asked again.
-	avoided string
+	// avoided is a server that has deferred the recipients or the message at avoidedIP. Others come first.
+	avoided   string
+	avoidedIP netip.Addr
 
 	// Of the last search for a session.
 	host      string        // the preferred server
@@ -56,6 +57,8 @@ type farRequest struct {
 
 	// Of the last session.
 	used     string // its server
+	usedIP   netip.Addr
+	hasTwin  bool   // see session.hasTwin
 	level    string // see Result.TLS
 	fellBack bool   // it is in clear text although the server offers STARTTLS
 }
@@ -86,7 +89,7 @@ func (far *farRequest) noteFault(fault *dialError) {
 
 // note records what is needed of a session after it has ended.
 func (far *farRequest) note(u *session, rt *policy.Route) {
-	far.used, far.level = u.pool.host.address, u.level(rt)
+	far.used, far.usedIP, far.hasTwin, far.level = u.pool.host.address, u.ip, u.hasTwin, u.level(rt)
 	far.fellBack = u.tls == "" && u.ehlo.Ext.Has(wire.StartTLS) && rt.TLS != policy.TLSNone
 }
 
@@ -112,6 +115,7 @@ func (r *Relay) acquire(ctx context.Context, rt *policy.Route, req request) (*se
 		if far.host, far.refusal = set.first(), nil; far.found != nil {
 			far.found(set)
 		}
+		req.renew = req.renew || far.host == far.avoided // its kept sessions may be with the avoided address
 		hasty := !far.sawLate
 		u, err := p.acquireFrom(ctx, set, &req)
 		switch {
@@ -181,12 +185,12 @@ var errNotPublic = errors.New("no address is public or in relay.private_networks
 
 // addresses returns the addresses of an MX host that may be contacted. IPv4 comes first, as large
 // providers refuse mail from an IPv6 address without a PTR record.
-func (r *Relay) addresses(ctx context.Context, pl *pool, settings *Settings) ([]netip.Addr, *dialError) {
+func (r *Relay) addresses(ctx context.Context, pl *pool, req *request) ([]netip.Addr, *dialError) {
 	found, err := []netip.Addr{pl.ip}, error(nil) // QUIRK: some MX records have an address for a name
 	if !pl.ip.IsValid() {
 		found, err = r.resolver.LookupHost(ctx, pl.name)
 	}
-	found = slices.DeleteFunc(found, func(a netip.Addr) bool { return !settings.Relay.allows(a) })
+	found = slices.DeleteFunc(found, func(a netip.Addr) bool { return !req.settings.Relay.allows(a) })
 	if err == nil && len(found) == 0 {
 		return nil, dialFault(dialPrivate, replyPrivate, errNotPublic)
 	}
@@ -197,7 +201,10 @@ func (r *Relay) addresses(ctx context.Context, pl *pool, settings *Settings) ([]
 	if len(found) == 0 || err != nil && !source.IsValid() && !slices.ContainsFunc(found, netip.Addr.Is4) {
 		return nil, dialFault(dialDNS, replyNoLookup, &lookupError{"address", cmp.Or[error](err, errFamily)})
 	}
-	if good := pl.good.Load(); good != nil {
+	if i := slices.Index(found, req.far.avoidedIP); i >= 0 {
+		// It comes last, but stays: if the others are dead, that must not count against the host.
+		found = slices.Concat(found[i+1:], found[:i+1])
+	} else if good := pl.good.Load(); good != nil {
 		if i := slices.Index(found, *good); i > 0 {
 			found[0], found[i] = found[i], found[0]
 		}

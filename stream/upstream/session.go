@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -43,7 +44,9 @@ type session struct {
 	open  *atomic.Int32 // counts the session until it is closed; nil: nothing does
 
 	ehlo       wire.EHLO
-	addr       string  // IP address and port
+	addr       string // IP address and port
+	ip         netip.Addr
+	hasTwin    bool    // its host has another address of that family, which may be another machine
 	tls        string  // "TLS1.3 TLS_AES_128_GCM_SHA256", or empty
 	verified   bool    // the certificate was checked as the route demands
 	certAsked  bool    // the server asked for a certificate of ours
