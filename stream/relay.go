@@ -251,7 +251,7 @@ func (tx *transaction) askAgain() {
 	}
 	for i, r := range replies {
 		if r.Class() != 2 {
-			tx.message.outcomes[i] = tx.outcomeOf(&group{route: tx.route, dest: tx.dest}, r)
+			tx.message.outcomes[i] = tx.outcomeOf(&group{route: tx.route, dest: tx.dest}, r).from(tx.findServerName(i))
 			tx.asked[tx.to[i].asked].Unknown = bounce.IsNoMailbox(r, bounce.AtRCPT)
 		}
 	}

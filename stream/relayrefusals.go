@@ -21,6 +21,7 @@ const (
 // A quote is a refusal, and the domains that it came from.
 type quote struct {
 	reply   wire.Reply
+	server  string // see outcome.server
 	domains []string
 }
 
@@ -29,9 +30,9 @@ type quote struct {
 func (outward) joinRefusals(tx *transaction) wire.Reply {
 	var quotes []quote
 	for i, o := range tx.message.outcomes {
-		k := slices.IndexFunc(quotes, func(q quote) bool { return q.reply == o.reply })
+		k := slices.IndexFunc(quotes, func(q quote) bool { return q.reply == o.reply && q.server == o.server })
 		if k < 0 {
-			k, quotes = len(quotes), append(quotes, quote{reply: o.reply})
+			k, quotes = len(quotes), append(quotes, quote{reply: o.reply, server: o.server})
 		}
 		if domain := tx.to[i].To.Domain(); !slices.Contains(quotes[k].domains, domain) {
 			quotes[k].domains = append(quotes[k].domains, domain)
@@ -63,7 +64,7 @@ func (q quote) formatLine(room int) string {
 	if rest := len(q.domains) - mostNamed; rest > 0 {
 		who += fmt.Sprintf(" and %d more", rest)
 	}
-	line := strings.Join(strings.Fields(fmt.Sprintf("%s: %d %s %s", who, q.reply.Code, q.reply.Enhanced, q.reply.Text)), " ")
+	line := strings.Join(strings.Fields(fmt.Sprintf("%s: %d %s %s", who, q.reply.Code, q.reply.Enhanced, nameServer(q.server, q.reply).Text)), " ")
 	if len(line) > room {
 		line = line[:room-len("...")] + "..."
 	}

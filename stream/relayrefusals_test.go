@@ -2,10 +2,12 @@ package stream_test
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
 
+	"sluice/dns"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 )
@@ -89,6 +91,41 @@ func TestSecretFieldNeverLeaves(t *testing.T) {
 		wantReplies(t, fmt.Sprint(i), attemptBy(test.c, test.from, test.top+secrets+agenda+body, "p@far.test"), "250")
 		if got := string(stripTrace(t, h.far.Messages()[i].Content)); got != test.top+agenda+body {
 			t.Errorf("%d: %q", i, strings.TrimPrefix(got, test.top))
+		}
+	}
+}
+
+// withRouteByMX has outgoing mail without a route of its own go to the MX hosts in these records, at a port of loopback.
+func withRouteByMX(t *testing.T, port uint16, records ...string) func(*config) {
+	resolver := dns.New(dns.Settings{Servers: []string{smtptest.StartDNS(t, records...).Addr}, Timeout: promiseGuard})
+	t.Cleanup(resolver.Close)
+	return func(c *config) {
+		c.dns, c.Setup.Servers.Relay.SMTPPort = resolver, port
+		c.Setup.Servers.Relay.PrivateNetworks = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
+		before := c.more
+		c.more = func(s *policy.Settings) {
+			if before != nil {
+				before(s)
+			}
+			s.Relay.Routes = slices.DeleteFunc(slices.Clone(s.Relay.Routes), func(rt policy.Route) bool { return rt.Domains[0] == "*" })
+			s.Relay.Routes = append(s.Relay.Routes, policy.Route{Domains: []string{"*"}, MX: true, TLS: policy.TLSNone})
+		}
+	}
+}
+
+func TestOnlyTheClientReadsTheServersName(t *testing.T) {
+	t.Parallel()
+	h := startSmartHost(t, nil, withRouteByMX(t, 0, "lame.test. 60 IN MX 10 mx.gone.test."))
+	c := h.dial(schoolHost)
+	c.Do("MAIL FROM:<a@x.test>")
+	for range 2 { // the second reply is from memory
+		wantReplies(t, "no address", []string{c.Do("RCPT TO:<p@lame.test>")}, "451 4.4.3 mx.gone.test: Recipient's server not found")
+	}
+	wantReplies(t, "no domain", []string{c.Do("RCPT TO:<p@typo.test>")}, "550 5.1.2 typo.test: Recipient's domain does not exist")
+	c.Do("RSET")
+	for _, one := range h.records(1)[0].Recipients {
+		if !strings.Contains(one.Reply, "Recipient's") || strings.Contains(one.Reply, ".test") {
+			t.Errorf("the record has %q", one.Reply)
 		}
 	}
 }

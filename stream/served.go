@@ -119,7 +119,7 @@ func (tx *transaction) applyRefusals() bool {
 	outcomes := tx.message.outcomes
 	for i := range tx.to {
 		if r := tx.to[i].refusal; r.Code != 0 && outcomes[i].reply.Code == 0 {
-			outcomes[i] = tx.outcomeOf(&group{route: tx.route, dest: tx.dest}, r)
+			outcomes[i] = tx.outcomeOf(&group{route: tx.route, dest: tx.dest}, r).from(tx.to[i].server)
 		}
 	}
 	return !slices.ContainsFunc(outcomes, func(o outcome) bool { return o.reply.Code == 0 })

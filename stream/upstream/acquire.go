@@ -196,11 +196,11 @@ func (p *Servers) connect(ctx context.Context, pl *pool, r *request) (*session, 
 		r.refused++
 		fault.blame = blameOther
 		if r.far != nil && isQuote(fault.Reply) {
-			r.far.refusal = &fault.ReplyError
+			r.far.refusal = pl.nameInError(fault.ip, fault.ReplyError)
 		}
 		return nil, errAllBusy
 	}
-	return nil, &fault.ReplyError
+	return nil, pl.nameInError(fault.ip, fault.ReplyError)
 }
 
 // errPanicked is the error of an attempt to connect that panicked.

@@ -74,7 +74,7 @@ func (r *Relay) demand(ctx context.Context, pl *pool, req *request) (policy.TLSM
 		records, _, err := r.resolver.LookupDANE(ctx, pl.name, pl.port)
 		switch {
 		case err != nil:
-			return 0, unmet("TLSA records cannot be looked up", &lookupError{"TLSA", err})
+			return 0, pl.unmet("TLSA records cannot be looked up", &lookupError{"TLSA", err})
 		case slices.ContainsFunc(records, dane.Usable):
 			mode = policy.TLSDANE
 		case len(records) > 0:
@@ -90,11 +90,11 @@ func (r *Relay) demand(ctx context.Context, pl *pool, req *request) (policy.TLSM
 	sts, err := r.policies.Lookup(ctx, req.far.domain, mtasts.Reach{Port: cmp.Or(s.HTTPSPort, httpsPort), Allows: s.allows, Source: req.far.route.SourceAddress})
 	switch {
 	case err != nil:
-		return 0, unmet("MTA-STS policy cannot be fetched", err)
+		return 0, pl.unmet("MTA-STS policy cannot be fetched", err)
 	case sts == nil || sts.Mode != mtasts.Enforce:
 		return mode, nil
 	case !sts.Names(pl.name):
-		return 0, unmet(errNotNamed.Error(), errNotNamed)
+		return 0, pl.unmet(errNotNamed.Error(), errNotNamed)
 	case mode == policy.TLSDANE:
 		return mode, nil
 	}
@@ -102,7 +102,9 @@ func (r *Relay) demand(ctx context.Context, pl *pool, req *request) (policy.TLSM
 }
 
 // unmet returns the error for a demand that cannot be met, with the reason for the client's log.
-func unmet(why string, err error) error { return &wire.ReplyError{Reply: replyUnmet(why), Err: err} }
+func (pl *pool) unmet(why string, err error) error {
+	return pl.nameInError(pl.ip, wire.ReplyError{Reply: replyUnmet(why), Err: err})
+}
 
 func replyUnmet(why string) wire.Reply {
 	r := wire.ReplyInsecure
@@ -110,11 +112,14 @@ func replyUnmet(why string) wire.Reply {
 	return r
 }
 
-// explain adds to the reply who demands TLS of pl's host, and why it has failed. Senders of incoming mail are
+// explain adds to the reply why pl's host has failed, and who demands TLS of it. Senders of incoming mail are
 // not told: they could do nothing about it.
 func (far *farRequest) explain(pl *pool, fault *dialError) *dialError {
-	brokeOff := fault.stage != outsideTLS && fault.Reply == wire.ReplyUnreachable
-	if far == nil || fault.Reply != wire.ReplyInsecure && !brokeOff {
+	if far == nil || fault.Reply != wire.ReplyInsecure && fault.Reply != wire.ReplyUnreachable {
+		return fault
+	}
+	if fault.Reply == wire.ReplyUnreachable && fault.stage == outsideTLS {
+		fault.Reply.Text += describeDialFault(fault)
 		return fault
 	}
 	who := "the route"

@@ -49,7 +49,7 @@ func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*ses
 			return u, nil
 		}
 		p.dialled(ctx, pl.route.Name, fault.result)
-		r.far.noteFault(fault)
+		r.far.noteFault(pl, fault)
 		if why == nil || moreTelling(&fault.ReplyError, &why.ReplyError) {
 			why = fault
 		}
@@ -159,7 +159,7 @@ func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.
 	remote := netip.AddrPortFrom(addr, pl.port)
 	defer func() {
 		if fault != nil {
-			fault.address = remote.String()
+			fault.address, fault.ip = remote.String(), addr
 		}
 	}()
 	if pl.terms.Value().publicOnly && !policy.IsPublic(addr) {
@@ -259,6 +259,7 @@ type dialError struct {
 	blame   blame
 	stage   tlsStage
 	address string // IP address and port; empty: none was tried
+	ip      netip.Addr
 }
 
 func (e *dialError) Unwrap() error { return &e.ReplyError }

@@ -23,4 +23,5 @@
 // Outgoing mail has Servers of its own, in a Relay (relay.go). A Fanout (fanout.go) has a
 // branch (branch.go) with a Delivery for each domain. remote.go finds a stranger's servers,
 // demand.go the TLS that is due to each. patience.go and stall.go say how long to wait for them.
+// second.go turns to one more after a deferral, and failure.go says which has failed, and why.
 package upstream

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -31,6 +32,7 @@ const (
 type health struct {
 	breaker conn.Breaker
 	reply   wire.Reply // for clients, while the breaker keeps them away
+	ip      netip.Addr // at which the host has caused reply
 	down    bool       // the last log line said that it is not reachable
 	result  dialResult // why
 	refusal string     // the server's words, if it gave any
@@ -172,7 +174,7 @@ func (s *health) opened(fault *dialError, shared bool, now time.Time) bool {
 		return was
 	}
 	if fault.blame == blameHost || fault.blame == blameBusy && !shared {
-		s.reply = fault.Reply
+		s.reply, s.ip = fault.Reply, fault.ip
 		if s.breaker.Failure(now) {
 			breakersOpened.Inc()
 		}

@@ -92,7 +92,7 @@ func (h *host) acquire(pl *pool, client *Client, now time.Time) (kept, evicted *
 		return nil, nil, errAllBusy
 	}
 	if !pl.health.breaker.Allow(now) {
-		return nil, nil, &wire.ReplyError{Reply: pl.health.reply, Err: errDown}
+		return nil, nil, pl.nameInError(pl.health.ip, wire.ReplyError{Reply: pl.health.reply, Err: errDown})
 	}
 	evicted, _ = h.sessions.Open()
 	h.reserve(client, now)

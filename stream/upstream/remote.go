@@ -52,6 +52,7 @@ type farRequest struct {
 	hosts     int           // how many servers there are
 	authentic bool          // the servers' names come from the configuration or from authentic DNS
 	refusal   error         // a greeting that refused us
+	failed    string        // the server that has failed last, by formatServer; empty once there is a session
 	sawLate   bool          // a server has not greeted in time
 	patience  time.Duration // see session.patience
 
@@ -59,6 +60,7 @@ type farRequest struct {
 	used     string // its server
 	usedIP   netip.Addr
 	hasTwin  bool   // see session.hasTwin
+	name     string // of its server, by formatServer
 	level    string // see Result.TLS
 	fellBack bool   // it is in clear text although the server offers STARTTLS
 }
@@ -80,16 +82,18 @@ func (far *farRequest) allotPatience(addresses int, deadline time.Time) {
 	}
 }
 
-// noteFault notes whether a server might have greeted with more patience.
-func (far *farRequest) noteFault(fault *dialError) {
-	if far != nil && fault.stage == outsideTLS && errors.Is(fault, errLate) {
-		far.sawLate = true
+// noteFault notes that pl's host has failed, and whether it might have greeted with more patience.
+func (far *farRequest) noteFault(pl *pool, fault *dialError) {
+	if far != nil {
+		far.failed = pl.formatServer(fault.ip)
+		far.sawLate = far.sawLate || fault.stage == outsideTLS && errors.Is(fault, errLate)
 	}
 }
 
 // note records what is needed of a session after it has ended.
 func (far *farRequest) note(u *session, rt *policy.Route) {
 	far.used, far.usedIP, far.hasTwin, far.level = u.pool.host.address, u.ip, u.hasTwin, u.level(rt)
+	far.name, far.failed = u.pool.formatServer(u.ip), ""
 	far.fellBack = u.tls == "" && u.ehlo.Ext.Has(wire.StartTLS) && rt.TLS != policy.TLSNone
 }
 
@@ -153,7 +157,7 @@ func (r *Relay) targets(ctx context.Context, settings *Settings, rt *policy.Rout
 	switch {
 	case dns.IsNotFound(err):
 		if _, err := r.resolver.LookupHost(ctx, far.domain); dns.IsNotFound(err) {
-			return nil, &wire.ReplyError{Reply: replyNoDomain}
+			return nil, &wire.ReplyError{Reply: replyNoDomain, Err: &serverError{&lookupError{"address", err}, far.domain}}
 		}
 	case err != nil, len(mx) == 0: // none: no host has a valid name
 		return nil, &wire.ReplyError{Reply: replyNoLookup, Err: &lookupError{"MX", err}}

@@ -38,21 +38,22 @@ func (b *branch) relayReply(r wire.Reply) wire.Reply {
 
 // askTwoHosts is askPatiently, and asks a second server if the first defers everybody. The first one's replies
 // stand for those whom the second does not accept.
-func (f *Fanout) askTwoHosts(ctx context.Context, b *branch, to []wire.Rcpt) []wire.Reply {
-	first := f.askPatiently(ctx, b, to)
+func (f *Fanout) askTwoHosts(ctx context.Context, b *branch, to []wire.Rcpt) (_ []wire.Reply, server string) {
+	first, server := f.askPatiently(ctx, b, to)
 	isOther := func(r wire.Reply) bool { return r.Class() != 4 || r == replyLate }
 	if len(b.places) > 0 || slices.ContainsFunc(first, isOther) {
-		return first
+		return first, server
 	}
 	if turned := b.turnToSecond(); !turned {
-		return first
+		return first, server
 	}
-	for i, r := range f.askPatiently(ctx, b, to) {
+	second, _ := f.askPatiently(ctx, b, to)
+	for i, r := range second {
 		if isAccepted(r) {
 			first[i] = r
 		}
 	}
-	return first
+	return first, server
 }
 
 // isDeferred reports whether a remote server has itself deferred the message for everybody, after send has returned

@@ -135,7 +135,7 @@ var (
 		"Sluice or the recipient's server would have rejected or discarded the message, but this pod lacks the changes that people have made, such as aliases, servers and allow lists: no store and no other pod has answered since it started. Or it could not read a list, a report or the sender's past that might have prevented the rejection",
 		"the status page says what is wrong with the stores or Redis")
 	ReplyUnreachable = own(451, "4.4.1", "Recipient's server not reachable",
-		"Sluice could not connect to any server of the route",
+		"Sluice could not connect to any server of the route. For outgoing mail the reply goes on to say why",
 		"the log says why (`server not reachable`); `sluice check-config --connect` tries all of them")
 	ReplyUnconfirmed = own(451, "4.4.2", "Recipient's server did not confirm",
 		"the server closed the connection, replied too late, or sent something that is not SMTP. If that was after the end of data, the server may have the message, and Sluice remembers its reply if it still comes. Or the server of a quarantine rejected the message: its reply is only in the log",
