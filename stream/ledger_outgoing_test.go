@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"net/netip"
 	"reflect"
 	"slices"
 	"strings"
@@ -22,15 +23,18 @@ import (
 )
 
 // In the outgoing ledger, a sender at its rate limit writes to several domains. Their servers defer and reply
-// late, but lose no reply.
+// late, and the two MX hosts of pairDomain also lose replies.
 
-// farDomains have a server each. That of strict.test refuses all content, and none has the mailbox "unknown".
-var farDomains = []string{"a.test", "b.test", "c.test", "strict.test", hostedDomain}
+// farServers are named by their domains. That of strict.test refuses all content, and none has the mailbox "unknown".
+var farServers = []string{"a.test", "b.test", "c.test", "strict.test", hostedDomain, firstMX, secondMX}
+
+// pairDomain is reached by its MX records. Both hosts have one port, as all MX hosts do.
+const pairDomain, firstMX, secondMX = "pair.test", "pair.test 1", "pair.test 2"
 
 // hostedDomain is another tenant's, so its mail passes Sluice a second time.
 const hostedDomain = "y.test"
 
-var outgoingRecipients = strings.Fields("al@a.test amy@a.test bo@b.test cy@c.test sam@strict.test unknown@a.test unknown@c.test fred@y.test")
+var outgoingRecipients = strings.Fields("al@a.test amy@a.test bo@b.test cy@c.test sam@strict.test unknown@a.test unknown@c.test fred@y.test pat@pair.test pia@pair.test")
 
 func isUndeliverable(to string) bool {
 	return strings.HasPrefix(to, "unknown@") || strings.HasSuffix(to, "@strict.test")
@@ -38,15 +42,17 @@ func isUndeliverable(to string) bool {
 
 // A farFault is what a server does during one attempt.
 type farFault struct {
-	defers string // the command that gets a 451: "RCPT" or "."; empty: none
-	late   bool   // the reply to the end of data comes after the attempt
+	defers  string // the command that gets a 451: "RCPT", "DATA" or "."; empty: none
+	refuses string // the same for a 554, which only secondMX gives, like a neglected backup
+	late    bool   // the reply to the end of data comes after the attempt
+	loses   bool   // it hangs up in place of that reply, and keeps the message if that would have been a 250
 }
 
 // An outgoingStep is one attempt at a letter.
 type outgoingStep struct {
 	letter int
 	room   int                 // recipients that the rate gains before it
-	faults map[string]farFault // by domain
+	faults map[string]farFault // by server
 	hasty  bool                // another attempt follows before the late replies
 }
 
@@ -89,7 +95,19 @@ func knownOutgoingScenarios() map[string]outgoingScenario {
 			},
 		}
 	}
+	pair := func(first, second farFault) outgoingScenario {
+		return outgoingScenario{
+			to: [][]string{{"pat@pair.test", "al@a.test", "pia@pair.test"}}, rate: 4, how: habit{pipelined: true},
+			steps: []outgoingStep{{faults: map[string]farFault{firstMX: first, secondMX: second}, hasty: true}},
+		}
+	}
 	return map[string]outgoingScenario{
+		"the second takes it":         pair(farFault{defers: "."}, farFault{}),
+		"the second refuses":          pair(farFault{defers: "DATA"}, farFault{refuses: "."}),
+		"the second loses its reply":  pair(farFault{defers: "."}, farFault{loses: true}),
+		"the second is late":          pair(farFault{defers: "."}, farFault{late: true}),
+		"the first loses its reply":   pair(farFault{loses: true}, farFault{}),
+		"the first is late":           pair(farFault{late: true}, farFault{}),
 		"overtaken and deferred":      overtake("bo@b.test", map[string]farFault{"b.test": {defers: "."}}),
 		"overtaken and refused":       overtake("sam@strict.test", nil),
 		"overtaken and deferred late": overtake("bo@b.test", map[string]farFault{"b.test": {defers: ".", late: true}}),
@@ -99,6 +117,7 @@ func knownOutgoingScenarios() map[string]outgoingScenario {
 
 func drawOutgoingScenario(random *rand.Rand) outgoingScenario {
 	onceIn := func(n int) bool { return random.IntN(n) == 0 }
+	oneOf := func(verbs ...string) string { return verbs[random.IntN(len(verbs))] }
 	s := outgoingScenario{
 		rate: 2 + random.IntN(3), noID: onceIn(4), seed: random.Uint64(),
 		how: habit{pipelined: !onceIn(5), chunks: random.IntN(3), shuffles: onceIn(2)},
@@ -112,21 +131,27 @@ func drawOutgoingScenario(random *rand.Rand) outgoingScenario {
 	lateStep := random.IntN(len(s.steps)) // several time-outs would take a server out of use
 	for i := range s.steps {
 		step := outgoingStep{letter: random.IntN(len(s.to)), room: random.IntN(3), faults: map[string]farFault{}, hasty: onceIn(2)}
-		for _, domain := range farDomains {
-			defers := []string{"", "", "", ".", ".", "RCPT"}[random.IntN(6)]
-			step.faults[domain] = farFault{defers: defers, late: i == lateStep && onceIn(2)}
+		for _, name := range farServers {
+			fault := farFault{defers: oneOf("", "", "", ".", ".", "RCPT"), late: i == lateStep && onceIn(2)}
+			switch name {
+			case firstMX:
+				fault.defers, fault.loses = oneOf("", "", ".", ".", "DATA", "RCPT"), onceIn(5)
+			case secondMX:
+				fault.refuses, fault.loses = oneOf("", "", "", "", "", "", "RCPT", "DATA", "."), onceIn(5)
+			}
+			step.faults[name] = fault
 		}
 		s.steps[i] = step
 	}
 	return s
 }
 
-// A farServer names its domain in each reply to the end of data.
+// A farServer names itself in each reply to the end of data.
 type farServer struct {
 	*smtptest.Server
-	domain string
-	fault  atomic.Pointer[farFault]
-	late   <-chan struct{} // late replies wait for it
+	name  string
+	fault atomic.Pointer[farFault]
+	late  <-chan struct{} // late replies wait for it
 }
 
 func (s *farServer) hook(c smtptest.Command) (a smtptest.Answer) {
@@ -135,19 +160,23 @@ func (s *farServer) hook(c smtptest.Command) (a smtptest.Answer) {
 	case c.Verb == "RCPT" && strings.Contains(c.Line, "<unknown@"):
 		a.Reply = "550 5.1.1 no such user"
 	case c.Verb == fault.defers:
-		a.Reply = "451 4.3.0 later, says " + s.domain
-	case c.Verb == "." && s.domain == "strict.test":
-		a.Reply = "554 5.7.1 never, says " + s.domain
+		a.Reply = "451 4.3.0 later, says " + s.name
+	case c.Verb == fault.refuses, c.Verb == "." && s.name == "strict.test":
+		a.Reply = "554 5.7.1 never, says " + s.name
 	case c.Verb == ".":
-		a.Reply = "250 2.0.0 taken, says " + s.domain
+		a.Reply = "250 2.0.0 taken, says " + s.name
 	}
-	if c.Verb == "." && fault.late {
+	if c.Verb != "." {
+		return a
+	}
+	if fault.late {
 		a.Wait = s.late
 	}
+	a.Cut = fault.loses
 	return a
 }
 
-// An outgoingHouse is a smart host with the real rate limiter, and the servers of farDomains. It plays one
+// An outgoingHouse is a smart host with the real rate limiter, and the farServers. It plays one
 // scenario, in which one step may have late replies.
 type outgoingHouse struct {
 	*smartHost
@@ -164,20 +193,24 @@ func (quietSite) Effect(*policy.Scope, *policy.Finding) abuse.Effect { return ab
 func startOutgoingHouse(t *testing.T, rate int) *outgoingHouse {
 	h := &outgoingHouse{late: make(chan struct{})}
 	var routes []policy.Route
-	for _, domain := range farDomains {
-		s := &farServer{domain: domain, late: h.late}
-		s.Server = startServer(t, s.hook)
-		h.servers, routes = append(h.servers, s), append(routes, routeTo(s.Addr(), domain))
+	port := netip.MustParseAddrPort(smtptest.FreeAddr(t)).Port()
+	listen := map[string]string{firstMX: fmt.Sprint("127.0.3.1:", port), secondMX: fmt.Sprint("127.0.3.2:", port)}
+	for _, name := range farServers {
+		s := &farServer{name: name, late: h.late}
+		s.Server = startServer(t, s.hook, func(s *smtptest.Server) { s.Listen = listen[name] })
+		h.servers, routes = append(h.servers, s), append(routes, routeTo(s.Addr(), name))
 	}
 	guard := abuse.New(abuse.Config{
 		Pods: cluster.New(cluster.Config{}), Keys: seal.New([]byte("secret")), Site: quietSite{}, Log: slog.New(slog.DiscardHandler),
 	})
 	h.smartHost = startSmartHost(t, nil, withOutgoingModules(t, guard), func(c *config) { c.Setup.Relay.Release = guard.Release },
 		withSettings(func(s *policy.Settings) {
-			hosted := slices.Index(farDomains, hostedDomain)
+			hosted := slices.Index(farServers, hostedDomain)
 			s.Relay.Routes, s.Routes[1].Servers = routes[:hosted], routes[hosted].Servers
 			s.Outgoing = &policy.OutgoingLevel{PerSender: &policy.Rate{Most: rate, Per: time.Hour}}
-		}))
+		}),
+		withRouteByMX(t, port, pairDomain+". 60 IN MX 10 one.test.", pairDomain+". 60 IN MX 20 two.test.",
+			"one.test. 60 IN A 127.0.3.1", "two.test. 60 IN A 127.0.3.2"))
 	return h
 }
 
@@ -198,8 +231,8 @@ func (h *outgoingHouse) setCommitTimeout(d time.Duration) {
 // setFaults reports whether a server will reply late.
 func (h *outgoingHouse) setFaults(faults map[string]farFault) (late bool) {
 	for _, s := range h.servers {
-		s.fault.Store(new(faults[s.domain]))
-		late = late || faults[s.domain].late
+		s.fault.Store(new(faults[s.name]))
+		late = late || faults[s.name].late
 	}
 	return late
 }
@@ -224,7 +257,12 @@ func (h *outgoingHouse) play(t *testing.T, s outgoingScenario) {
 		if s.how.shuffles {
 			random.Shuffle(len(l.left), reflect.Swapper(l.left))
 		}
+		attempts := l.attempts
+		before, _ := h.countCopies(l, "pat@"+pairDomain)
 		h.takeStep(t, l, s.how, step)
+		if after, _ := h.countCopies(l, "pat@"+pairDomain); after-before > l.attempts-attempts {
+			t.Fatalf("letter %d: both MX hosts have it from one attempt\n%s", l.id, strings.Join(l.history, "\n"))
+		}
 		h.checkRecords(t, l) // a later attempt could make a false record true
 	}
 	h.stop()
@@ -265,8 +303,8 @@ func (h *outgoingHouse) checkResult(t *testing.T, l *letter, to string) {
 	case l == h.timedOut && l.noID && strings.HasSuffix(to, hostedDomain):
 		most = 2 // at its second pass, our own Received field makes the retry another message
 	}
-	if got := h.countCopies(l, to); got < least || got > most || !strings.HasPrefix(l.told[to], reply) {
-		t.Errorf("letter %d to %s: told %q, and has %d copies\n%s", l.id, to, l.told[to], got, strings.Join(l.history, "\n"))
+	if got, lost := h.countCopies(l, to); got-lost < least || got-lost > most || !strings.HasPrefix(l.told[to], reply) {
+		t.Errorf("letter %d to %s: told %q, and has %d copies, %d with a lost reply\n%s", l.id, to, l.told[to], got, lost, strings.Join(l.history, "\n"))
 	}
 }
 
@@ -279,8 +317,8 @@ func (h *outgoingHouse) checkRecords(t *testing.T, l *letter) {
 		for _, one := range r.Recipients {
 			to := string(one.To.Bytes())
 			isServed := one.Earlier || cmp.Or(one.Verdict, r.Verdict) == stream.Delivered
-			if isServed && h.countCopies(l, to) == 0 {
-				t.Fatalf("letter %d: %s is noted as served, and has no copy\n%s", l.id, to, strings.Join(l.history, "\n"))
+			if got, lost := h.countCopies(l, to); isServed && got == lost {
+				t.Fatalf("letter %d: %s is noted as served, and has no confirmed copy\n%s", l.id, to, strings.Join(l.history, "\n"))
 			}
 			if _, speaker, isNamed := strings.Cut(one.Reply, "says "); isNamed && !strings.HasPrefix(speaker, one.To.Domain()) {
 				t.Fatalf("letter %d: %s has the reply %q\n%s", l.id, to, one.Reply, strings.Join(l.history, "\n"))
@@ -289,13 +327,17 @@ func (h *outgoingHouse) checkRecords(t *testing.T, l *letter) {
 	}
 }
 
-func (h *outgoingHouse) countCopies(l *letter, to string) (n int) {
+// countCopies returns how many copies a recipient has, and for how many of them the server has hung up without a reply.
+func (h *outgoingHouse) countCopies(l *letter, to string) (n, lost int) {
 	for _, s := range h.servers {
 		for _, m := range s.Messages() {
 			if slices.Contains(m.To, to) && bytes.HasSuffix(m.Content, []byte(l.content)) {
 				n++
+				if m.Unanswered {
+					lost++
+				}
 			}
 		}
 	}
-	return n
+	return n, lost
 }

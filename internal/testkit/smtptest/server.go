@@ -3,6 +3,7 @@ package smtptest
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -20,6 +21,8 @@ import (
 type Server struct {
 	// Name is the name in the greeting. Empty: u.test.
 	Name string
+	// Listen is the loopback address and port. Empty: a free port of 127.0.0.1.
+	Listen string
 	// Extensions are the EHLO keywords, with their parameters. XCLIENT and XFORWARD
 	// commands are recorded. STARTTLS is offered if TLS is set.
 	Extensions []string
@@ -86,11 +89,12 @@ type Message struct {
 	Client     []string // XCLIENT and XFORWARD lines of the session
 	TLS        bool
 	ReplyWrote bool // whether the reply to the end of data could be written
+	Unanswered bool // the hook had the server hang up in place of that reply
 }
 
-// Start listens on a free loopback port.
+// Start listens on loopback.
 func (s *Server) Start() error {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", cmp.Or(s.Listen, "127.0.0.1:0"))
 	if err != nil {
 		return err
 	}
@@ -461,7 +465,7 @@ func (x *serverConn) commit(wire, content []byte, bdat bool) error {
 	for i, rcpt := range groups {
 		a := x.ask(".", "", i, "250 2.0.0 Committed")
 		if a.Reply[0] == '2' {
-			x.s.keep(m, rcpt)
+			x.s.keep(m, rcpt, a.Cut || a.Reset)
 		}
 		if failed != nil {
 			continue // after a lost reply, the next ones would count for other recipients
@@ -478,9 +482,10 @@ func (x *serverConn) commit(wire, content []byte, bdat bool) error {
 }
 
 // keep records that m is committed for these recipients.
-func (s *Server) keep(m *Message, rcpt []string) {
+func (s *Server) keep(m *Message, rcpt []string, unanswered bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	m.Unanswered = m.Unanswered || unanswered
 	if len(m.Rcpt) == 0 {
 		s.messages = append(s.messages, m)
 	}
