@@ -121,3 +121,10 @@ func TestWhichServerIsNamed(t *testing.T) {
 		t.Errorf("a smart host: %q", got)
 	}
 }
+
+func TestServerThatNeverGreets(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		v := newVirtual(t, slowAt("slow.test", "", never))
+		wantReplies(t, v.send("pat@x.slow.test"), "451 4.4.1 Recipient's server not reachable: it did not answer in time")
+	})
+}
