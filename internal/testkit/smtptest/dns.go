@@ -41,9 +41,15 @@ type DNS struct {
 // StartDNS runs a name server until the test ends.
 func StartDNS(t testing.TB, table ...string) *DNS {
 	t.Helper()
+	packets, l := listenBoth(t)
+	return ServeDNS(t, packets, l, table...)
+}
+
+// ServeDNS is StartDNS with the caller's sockets.
+func ServeDNS(t testing.TB, packets net.PacketConn, l net.Listener, table ...string) *DNS {
+	t.Helper()
 	d := new(DNS)
 	d.Set(t, table...)
-	packets, l := listenBoth(t)
 	d.Addr = l.Addr().String()
 	servers := []*dns.Server{{PacketConn: packets}, {Listener: l}}
 	var running sync.WaitGroup

@@ -33,6 +33,8 @@ type Server struct {
 	Implicit bool
 	// LFDotLF makes the server take LF . LF for the end of data, too, as some servers did.
 	LFDotLF bool
+	// BareLF makes the server end the lines of its replies without a CR.
+	BareLF bool
 	// Hook decides about each reply. Each connection calls it from its own goroutine.
 	// Without a hook, and for a zero Answer, the server sends its usual reply.
 	Hook func(c Command) Answer
@@ -376,7 +378,11 @@ func (x *serverConn) say(a Answer) error {
 	if a.Cut || a.Reset {
 		return errCut
 	}
-	if _, err := io.WriteString(x.conn, a.Reply+"\r\n"); err != nil {
+	lines := a.Reply + "\r\n"
+	if x.s.BareLF {
+		lines = strings.ReplaceAll(lines, "\r\n", "\n")
+	}
+	if _, err := io.WriteString(x.conn, lines); err != nil {
 		return err
 	}
 	if a.CutAfter {
