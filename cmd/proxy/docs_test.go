@@ -13,6 +13,7 @@ import (
 	"sluice/internal/filter/catalog"
 	"sluice/internal/filter/correspondents"
 	"sluice/internal/filter/reported"
+	"sluice/internal/mail/mboxline"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/ui/manual"
 	"sluice/reports"
@@ -23,7 +24,8 @@ func TestHeadersPage(t *testing.T) {
 	const row = "| `%s` |"
 	text := page(t, "../../docs/reference/headers.md")
 	written := map[string]bool{reports.ReceiptField: true, reported.JunkForField: true, correspondents.StampField: true} // of modules
-	for _, m := range regexp.MustCompile(`"(Received|Authentication-Results|X-[A-Za-z-]+):`).FindAllStringSubmatch(page(t, "../../stream/trace.go")+page(t, "../../stream/mboxline.go"), -1) {
+	written[mboxline.Field] = true
+	for _, m := range regexp.MustCompile(`"(Received|Authentication-Results|X-[A-Za-z-]+):`).FindAllStringSubmatch(page(t, "../../stream/trace.go"), -1) {
 		written[m[1]] = true
 		if !strings.Contains(text, strings.ReplaceAll(row, "%s", m[1])) {
 			t.Errorf("%s is not described", m[1])

@@ -426,6 +426,8 @@ func TestMilterMessage(t *testing.T) {
 		{"a blank first", " A: b\r\n", nil, " A: b\r\n"},
 		{"a blank in the name", "A b: c\r\n", nil, "A b: c\r\n"},
 		{"a long field", "A:" + long + "\r\nB: c\r\n\r\n", []string{"A:" + long[:maxMilterField], "B: c"}, ""},
+		{"the line of an mbox", "From a Mon Jan  4 10:00:00 2027\r\nA: b\r\n\r\nc", []string{"X-Mailbox-Line: From a Mon Jan  4 10:00:00 2027", "A: b"}, "c"},
+		{"the same further down", "A: b\r\nFrom a Mon 10:00\r\nC: d\r\n", []string{"A: b"}, "From a Mon 10:00\r\nC: d\r\n"},
 		{"no colon in sight", long + ":", nil, long + ":"},
 	} {
 		m := newMilterMessage(strings.NewReader(c.message))

@@ -4,6 +4,9 @@ import (
 	"bufio"
 	"bytes"
 	"io"
+	"strings"
+
+	"sluice/internal/mail/mboxline"
 )
 
 // maxMilterField is the most that a milter gets of a header field, in octets: 60 KiB. libmilter
@@ -35,6 +38,10 @@ func (m *milterMessage) next() (bool, error) {
 	if rest, blank := cutNewline(start); blank {
 		_, err := m.in.Discard(len(start) - len(rest))
 		return false, err
+	}
+	if isFirst := m.name == nil; isFirst && mboxline.Begins(start) { // the server gets it as a field too
+		m.in = bufio.NewReaderSize(io.MultiReader(strings.NewReader(mboxline.Field+": "), m.in), chunkSize)
+		return m.next()
 	}
 	colon := bytes.IndexAny(start, ":\n")
 	if colon <= 0 || start[colon] != ':' || bytes.IndexFunc(bytes.TrimRight(start[:colon], " \t"), notInName) >= 0 {

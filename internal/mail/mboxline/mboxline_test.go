@@ -1,12 +1,11 @@
-package stream
+package mboxline
 
 import (
-	"net"
 	"strings"
 	"testing"
 )
 
-func TestNameMboxLine(t *testing.T) {
+func TestBegins(t *testing.T) {
 	const date = "Mon Jan  4 10:00:00 2027"
 	for line, want := range map[string]bool{
 		"From ann@x.test  " + date + "\r\n":                    true,
@@ -22,11 +21,8 @@ func TestNameMboxLine(t *testing.T) {
 		"From ann " + date + "\rContent-Type: text/html\r\n":   false,
 		"From ann " + date + strings.Repeat("x", 400) + "\r\n": false,
 	} {
-		content := []byte(line + "Subject: x\r\n\r\n")
-		for _, cut := range []int{len(content), 1, len(line) - 1} {
-			if got := nameMboxLine(net.Buffers{content[:cut], content[cut:]}); (got != nil) != want {
-				t.Errorf("%q cut at %d: got %q", line, cut, got)
-			}
+		if Begins([]byte(line+"Subject: x\r\n\r\n")) != want {
+			t.Errorf("%q: got %t", line, !want)
 		}
 	}
 }
