@@ -25,10 +25,12 @@ func TestSameAsPostfix(t *testing.T) {
 
 		received, sent := h.receiveAll(samples), h.sendAll(samples, "25", far)
 		delivered := h.deliverAll("alone")
+		h.checkLocalHeader()
 		h.setUpSluice()
 		compareArrivals(t, "incoming", samples, received, h.receiveAll(samples))
 		compareArrivals(t, "outgoing", samples, sent, h.sendAll(samples, "10026", far))
 		compareDeliveries(t, delivered, h.deliverAll("through"))
+		h.checkLocalHeader()
 		h.checkSlowDomains()
 		h.checkHiddenFile()
 	})
@@ -88,6 +90,7 @@ func listRealSamples() []sample {
 		{name: "Python's sendmail, larger than the window", octets: ending("\n", text+strings.Repeat("..123456789\r\n", 40_000)) + "\r\n"},
 		{name: "curl with a file from Unix", octets: ending("\n", sampleParts) + "\r\n"},
 		{name: "a scanner through Microsoft 365", octets: sampleHeader + "one\n.two\nthree\r\n", chunks: oneChunk},
+		{name: "a file from Unix through Microsoft 365", octets: ending("\n", sampleParts), chunks: oneChunk},
 		{name: "no last line end, through Microsoft 365", octets: sampleHeader + "Hello", chunks: oneChunk},
 		{name: "a progress bar in the mail of cron", octets: sampleHeader + "10 %\r100 %\r\n"},
 		{name: "a progress bar, by BDAT", octets: sampleHeader + "10 %\r100 %\r\n", chunks: oneChunk},
@@ -257,6 +260,18 @@ func compareArrivals(t *testing.T, direction string, samples []sample, alone, th
 			t.Errorf("%s, %s: there is no difference any more", direction, s.name)
 		case s.reason != "" && !strings.HasSuffix(cmp.Or(b.content, b.class), s.want):
 			t.Errorf("%s, %s: got %q, want %q", direction, s.name, b, s.want)
+		}
+	}
+}
+
+// checkLocalHeader sees that the header of a program on the host is completed, whichever address it sends to.
+func (h *stockHost) checkLocalHeader() {
+	for _, address := range []string{"127.0.0.1", stockAddress} {
+		c := smtptest.Dial(h.t, address+":25")
+		c.Hello()
+		got := h.pass(c, sample{name: address, octets: "From: root\r\n\r\nDisk full\r\n", to: []string{"root@y.test"}}, "", h.store)
+		if !strings.Contains(got.content, "From: root@y.test\r\n") || !strings.Contains(got.content, "Message-Id: ") {
+			h.t.Errorf("a local program's message to %s: %q", address, got)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func TestPlanSaysWhatChanges(t *testing.T) {
 		"a milter":               {"smtpd_milters = inet:m:1", "", "looks like any other", "[SPAM]"},
 		"none at port 25":        {"smtpd_milters = inet:m:1\nsmtp/inet/smtpd_milters =", "", "[SPAM]", "milter"},
 		"few processes":          {"default_process_limit = 5", "", "10025 inet n - y - 100 smtpd", ":25 inet n - y - 100"},
-		"local headers":          {rewriteClients + " = hash:/p, " + anyInterface, "", "10025/inet/" + rewriteClients + "=" + loopbackClient + ",hash:/p'", anyInterface},
+		"local headers":          {rewriteClients + " = hash:/p, " + anyInterface, "", "10025/inet/" + rewriteClients + "=" + ownClients + ",hash:/p'", anyInterface},
 		"all headers":            {rewriteClients + " = static:all", "", "To go on", rewriteClients},
 		"no header at port 25":   {rewriteClients + " = " + anyInterface + "\nsmtp/inet/" + rewriteClients + " =", "", "To go on", rewriteClients},
 		"own interfaces":         {"smtpd_client_restrictions = " + anyInterface, "", "permits every client", "--force"},

@@ -260,7 +260,7 @@ func (p *Plan) planPostfix(ctx context.Context) {
 		p.server = server{Address: loopback(port), TLS: "none", Identity: xclient}
 		p.server.Size, _ = strconv.ParseInt(p.postfix.readIncoming("message_size_limit"), 10, 64)
 		p.move = []string{p.postfix.formatSluicePort(p.server.Address)}
-		if command := p.postfix.formatKeepHeader(p.server.Address, p.postfix.findReceiver(), true); command != "" {
+		if command := p.postfix.formatKeepHeader(p.host, p.server.Address, p.postfix.findReceiver(), true); command != "" {
 			p.move = append(p.move, command)
 		}
 	}

@@ -15,30 +15,38 @@ const (
 	rewriteClients = "local_header_rewrite_clients"
 	// anyInterface, its default, tests the address of the connection. So it matches all mail from a Sluice on the same host.
 	anyInterface = "permit_inet_interfaces"
-	// loopbackClient tests the address from XCLIENT. permit_mynetworks would too, but it matches what a backup MX brings.
-	loopbackClient = "inline:{127.0.0.1=local}"
 )
+
+// formatOwnClients returns a table of the host's addresses, with which Postfix compares the address from XCLIENT.
+// It would do so for permit_mynetworks too, but that also matches what a backup MX brings.
+func (h *Host) formatOwnClients() string {
+	entries := []string{"127.0.0.1=local"}
+	for _, address := range h.Addresses {
+		entries = append(entries, address.String()+"=local")
+	}
+	return "inline:{" + strings.Join(entries, ",") + "}"
+}
 
 // formatKeepHeader returns the command after which Postfix leaves the header of strangers' mail alone, or "" if none is
 // needed. It is for the service called name, which has the options of s.
-func (p *postfix) formatKeepHeader(name string, s service, hasXClient bool) string {
+func (p *postfix) formatKeepHeader(h *Host, name string, s service, hasXClient bool) string {
 	clients := splitList(p.readOption(s, rewriteClients))
 	others := slices.DeleteFunc(slices.Clone(clients), func(client string) bool { return strings.EqualFold(client, anyInterface) })
 	if len(others) == len(clients) {
 		return ""
 	}
 	if hasXClient { // without it, Postfix cannot tell a program on this host from a stranger
-		others = slices.Insert(others, 0, loopbackClient)
+		others = slices.Insert(others, 0, h.formatOwnClients())
 	}
 	return "postconf -P " + shell.QuoteWord(name+"/inet/"+rewriteClients+"="+strings.Join(others, ","))
 }
 
 // listRewritingNotes returns a note with the remedy if Postfix rewrites the header of the mail that Sluice delivers to an
 // address of this host.
-func (p *postfix) listRewritingNotes(address string, hasXClient bool) (notes []string) {
+func (p *postfix) listRewritingNotes(h *Host, address string, hasXClient bool) (notes []string) {
 	isServer := func(s service) bool { return s.listensAt(address) && s[programColumn] == "smtpd" && p.isEnabled(s) }
 	for _, s := range p.selectServices(isServer) {
-		if command := p.formatKeepHeader(s[nameColumn], s, hasXClient); command != "" {
+		if command := p.formatKeepHeader(h, s[nameColumn], s, hasXClient); command != "" {
 			notes = append(notes, "Postfix takes all mail from Sluice for local, so it adds your domain to a stranger's From, "+
 				"and can break DKIM signatures. As root, run: "+command+" && postfix reload")
 		}
@@ -69,7 +77,7 @@ func CheckRewriting(ctx context.Context, h *Host, routes []*policy.Route) (notes
 		}
 		for _, server := range rt.Servers {
 			if h.isOwn(server.Address) {
-				notes = appendNew(notes, p.listRewritingNotes(server.Address, rt.Identity == policy.IdentityXCLIENT)...)
+				notes = appendNew(notes, p.listRewritingNotes(h, server.Address, rt.Identity == policy.IdentityXCLIENT)...)
 			}
 		}
 	}

@@ -8,7 +8,10 @@ import (
 	"sluice/policy"
 )
 
-const rewritesByDefault = rewriteClients + " = " + anyInterface + "\n"
+const (
+	rewritesByDefault = rewriteClients + " = " + anyInterface + "\n"
+	ownClients        = "inline:{127.0.0.1=local,192.0.2.1=local}" // of a fakeHost
+)
 
 // installRewritingPostfix gives the host a Postfix with the default of rewriteClients, and files that can be read.
 func (h *fakeHost) installRewritingPostfix(services string) {
@@ -28,7 +31,7 @@ func TestRewritingIsNamedWithItsRemedy(t *testing.T) {
 	const (
 		services = "127.0.0.1:10025 inet n - y - - smtpd\n192.0.2.1:10025 inet n - y - - smtpd\n2525 inet n - y - - smtpd\n628 inet n - y - - qmqpd\n"
 		option   = "/inet/" + rewriteClients + "="
-		remedy   = option + loopbackClient
+		remedy   = option + ownClients
 	)
 	for name, c := range map[string]struct {
 		address        string
@@ -84,7 +87,7 @@ func TestApplyNamesRewritingUntilItEnds(t *testing.T) {
 	h := newHost(t)
 	h.movePostfix(h.server)
 	h.outputs["postconf -x"] += rewritesByDefault
-	option := h.server + "/inet/" + rewriteClients + "=" + loopbackClient
+	option := h.server + "/inet/" + rewriteClients + "=" + ownClients
 	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, true, ""), option)
 	wantWords(t, h.mustSetup(Answers{}, true, ""), option)
 	h.outputs["postconf -Px"] = option

@@ -105,7 +105,7 @@ func (p *Plan) sortChecks(found []checked) (urgent string, notes []string, publi
 		}
 	}
 	if p.postfix != nil && p.host.isOwn(p.server.Address) && !p.server.needsHeader() {
-		for _, note := range p.postfix.listRewritingNotes(p.server.Address, p.server.Identity == xclient) {
+		for _, note := range p.postfix.listRewritingNotes(p.host, p.server.Address, p.server.Identity == xclient) {
 			urgent += note + "\n"
 		}
 	}
