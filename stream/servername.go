@@ -13,9 +13,11 @@ func (tx *transaction) findServerName(i int) string {
 	return tx.out.fanout.ServerNames()[i]
 }
 
-// from returns o as the outcome at a remote server.
+// from returns o as the outcome at a remote server, unless a rule of ours has refused the message.
 func (o outcome) from(server string) outcome {
-	o.server = server
+	if o.rule == "" {
+		o.server = server
+	}
 	return o
 }
 

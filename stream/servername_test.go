@@ -36,6 +36,12 @@ func TestServerIsNamedAtTheEndOfData(t *testing.T) {
 	}
 }
 
+func TestOurOwnRefusalNamesNoServer(t *testing.T) {
+	if o := (outcome{reply: wire.ReplyNULDot, rule: "smtp.nul_dot"}).from("a"); o.server != "" {
+		t.Errorf("%s is blamed", o.server)
+	}
+}
+
 func TestNamedReplyStaysWellFormed(t *testing.T) {
 	server := strings.Repeat("long.", 49) + "test[2001:db8:1111:2222:3333:4444:5555:6666]"
 	for _, text := range []string{"", "2.0.0 ok", "a\r\n250 ok\r", strings.Repeat("x", 2000), strings.Repeat(strings.Repeat("y", 500)+"\n", 63)} {

@@ -41,9 +41,13 @@ func (p *Servers) dial(ctx, limited context.Context, pl *pool, r *request) (*ses
 		u, fault := p.dialAddress(limited, pl, r, addr, dane)
 		if fault == nil {
 			p.dialled(ctx, pl.route.Name, dialOK)
-			before := pl.good.Swap(&addr)
-			isOutgoingFallback := p.relay != nil && pl.route.MX && addrs[0].Is4() && !hangsAgain(why, before)
-			u.spent = addr.Is6() && (isOutgoingFallback || pl.prefersIPv4()) // so that the next message tries IPv4 again
+			if r.far.isAtTwin() {
+				u.spent = true // other messages must not begin with this address, as its refusal would then count
+			} else {
+				before := pl.good.Swap(&addr)
+				isOutgoingFallback := p.relay != nil && pl.route.MX && addrs[0].Is4() && !hangsAgain(why, before)
+				u.spent = addr.Is6() && (isOutgoingFallback || pl.prefersIPv4()) // so that the next message tries IPv4 again
+			}
 			u.hasTwin = slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a != addr && a.Is4() == addr.Is4() })
 			u.bind(ctx)
 			return u, nil

@@ -36,9 +36,9 @@ func parseLeniently(b []byte) (r wire.Reply, n int, err error) {
 
 func beginsRefusal(b []byte) bool { return len(b) > 3 && (b[0] == '4' || b[0] == '5') }
 
-// recodeRefusal gives the first lines of a reply the code of a later one. It drops those that were no refusal.
+// recodeRefusal gives the first lines of a reply the code of a later one. It drops those of another class.
 func recodeRefusal(lines, code []byte) []byte {
-	if !beginsRefusal(lines) {
+	if !bytes.HasPrefix(lines, code[:1]) {
 		return nil
 	}
 	for line := range bytes.Lines(lines) {

@@ -19,6 +19,7 @@ func TestParseLeniently(t *testing.T) {
 		"220-mx\r\n521 5.7.1 listed\r\n":          "521 5.7.1 listed",
 		"220-mx\n421-4.7.0 too\n421 4.7.0 many\n": "421 4.7.0 too\nmany",
 		"550-5.7.1 listed\r\n554 bye\r\n":         "554 5.7.1 listed\nbye",
+		"451-4.7.1 later\r\n550 5.7.1 no\r\n":     "550 5.7.1 no",
 		"554-no\r\n250 ok\r\n":                    garbage,
 		"250-ok\r\n451-no\r\n250 ok\r\n":          garbage,
 		"220-mx\r\n250 ok\r\n":                    garbage,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
@@ -67,6 +68,11 @@ type farRequest struct {
 
 func (far *farRequest) mustNotWait() bool { return far != nil && far.noWait }
 
+// isAtTwin reports whether the only MX host has deferred, and is now asked at another address.
+func (far *farRequest) isAtTwin() bool {
+	return far != nil && far.avoided != "" && far.hosts == 1 && far.avoided == far.host
+}
+
 // allotPatience sets how long the next address may take to greet, if its host has so many. RFC 5321 section
 // 4.5.3.2.1 asks for minutes, but a mute server must leave time for the others. So the only address has all the
 // time. Several have Timeouts.Greeting each until one was late, and then half of what is left.
@@ -119,7 +125,7 @@ func (r *Relay) acquire(ctx context.Context, rt *policy.Route, req request) (*se
 		if far.host, far.refusal = set.first(), nil; far.found != nil {
 			far.found(set)
 		}
-		req.renew = req.renew || far.host == far.avoided // its kept sessions may be with the avoided address
+		req.renew = req.renew || far.isAtTwin() // its kept sessions may be with the avoided address
 		hasty := !far.sawLate
 		u, err := p.acquireFrom(ctx, set, &req)
 		switch {
@@ -207,7 +213,10 @@ func (r *Relay) addresses(ctx context.Context, pl *pool, req *request) ([]netip.
 	}
 	if i := slices.Index(found, req.far.avoidedIP); i >= 0 {
 		// It comes last, but stays: if the others are dead, that must not count against the host.
-		found = slices.Concat(found[i+1:], found[:i+1])
+		// Chance gives each of the others its turn.
+		others := slices.Delete(found, i, i+1)
+		rand.Shuffle(len(others), func(a, b int) { others[a], others[b] = others[b], others[a] })
+		found = append(others, req.far.avoidedIP)
 	} else if good := pl.good.Load(); good != nil {
 		if i := slices.Index(found, *good); i > 0 {
 			found[0], found[i] = found[i], found[0]

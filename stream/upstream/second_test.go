@@ -233,10 +233,36 @@ func TestAnotherAddressOfTheOnlyHost(t *testing.T) {
 			wantReplies(t, startTwins(t, false, replying(verb, later), &smtptest.Server{}).send("pat@y.test"), "250")
 
 			o := startTwins(t, false, replying(verb, later), replying(verb, later), &smtptest.Server{})
-			wantReplies(t, o.send("pat@y.test"), later)
-			wantReplies(t, o.send("pat@y.test"), "250") // each address has its turn
+			for attempts := 1; !isAccepted(o.send("pat@y.test")[0]); attempts++ {
+				if attempts == 60 { // each has an even chance
+					t.Fatal("the third address never has its turn")
+				}
+			}
 		})
 	}
+}
+
+// At the retry, the address that has refused must not be taken for the first server.
+func TestAnotherAddressBouncesNoRetry(t *testing.T) {
+	for _, verb := range []string{"RCPT", "."} {
+		o := startTwins(t, false, replying(verb, "450 4.7.1 greylisted"), replying("RCPT", "554 5.7.1 no"))
+		for range 3 {
+			wantReplies(t, o.send("pat@y.test"), "450 4.7.1 greylisted")
+		}
+	}
+}
+
+func TestMuteAddressIsGivenUp(t *testing.T) {
+	o := startTwins(t, true, replying("RCPT", "450 4.7.1 greylisted"))
+	o.relay.servers.dialer = func(_ *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
+		if address == "127.0.1.200:25" {
+			<-ctx.Done()
+		}
+		return o.dial(ctx, network, address)
+	}
+	times := &o.settings.Timeouts
+	o.settings.Relay.Patience, times.Recipient, times.Connect = 200*time.Millisecond, time.Hour, time.Hour
+	wantReplies(t, o.send("pat@y.test"), "450 4.7.1 greylisted")
 }
 
 func TestDeadAddressDoesNotCountAgainstItsHost(t *testing.T) {

@@ -19,7 +19,7 @@ const repliesHead = `# Replies
 All replies of Sluice itself. A reply with a text not listed here is your server's, passed on with its code: control
 characters are replaced, a missing enhanced code is added, and a text too long for a reply line is shortened.
 If [outgoing mail](../outgoing.md) fails at an MX host, the text begins with that host, as in ` + "`550 5.1.1 mx.example.test[192.0.2.1]: …`" + `.
-A host at a private address is not named, nor is a smart host.
+A private address is never named, nor is a smart host.
 
 From ` + "`MAIL`" + ` on, each ends with ` + "`(id=…)`" + `. That is the message's id in [the log](log.md), so you can find the log line of a bounce. A ` + "`5xx`" + `
 comes only from your policy, your server, or the sender's own mistake; a fault of Sluice itself is a ` + "`4xx`" + `, and the sender
