@@ -22,7 +22,7 @@ const (
 func (h *Host) formatOwnClients() string {
 	entries := []string{"127.0.0.1=local"}
 	for _, address := range h.Addresses {
-		entries = append(entries, address.String()+"=local")
+		entries = appendNew(entries, address.String()+"=local")
 	}
 	return "inline:{" + strings.Join(entries, ",") + "}"
 }
