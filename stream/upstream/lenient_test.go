@@ -74,3 +74,24 @@ func TestOwnServerIsReadStrictly(t *testing.T) {
 		}
 	}
 }
+
+// Leniency changes no reply that is well formed, and makes no success of one that has a refusal in any line.
+func FuzzParseLeniently(f *testing.F) {
+	for _, seed := range []string{"250-a\r\n250 b\r\n", "250 ok\n", "220-mx\n521 5.7.1 no\r\n", "554-no\r\n250 ok\r\n", "451-a\r\r\n550\n"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		r, n, err := parseLeniently([]byte(text))
+		if strict, size, strictErr := wire.ParseReply([]byte(text)); strictErr == nil && (err != nil || n != size || r.Code != strict.Code) {
+			t.Fatalf("%q: %v of %d octets, %v; want %v of %d", text, r, n, err, strict, size)
+		}
+		if err != nil || r.Class() > 3 {
+			return
+		}
+		for line := range strings.Lines(text[:n]) {
+			if !strings.HasPrefix(line, fmt.Sprint(r.Code)) {
+				t.Fatalf("%q is taken for %d", text[:n], r.Code)
+			}
+		}
+	})
+}
