@@ -163,7 +163,7 @@ func (p *Servers) dialOne(ctx context.Context, pl *pool, r *request, addr netip.
 	remote := netip.AddrPortFrom(addr, pl.port)
 	defer func() {
 		if fault != nil {
-			fault.address, fault.ip = remote.String(), addr
+			fault.ip = addr
 		}
 	}()
 	if pl.terms.Value().publicOnly && !policy.IsPublic(addr) {
@@ -259,11 +259,10 @@ func (e *refusal) Error() string {
 // A dialError is the error of a failed attempt to open a session.
 type dialError struct {
 	wire.ReplyError
-	result  dialResult
-	blame   blame
-	stage   tlsStage
-	address string // IP address and port; empty: none was tried
-	ip      netip.Addr
+	result dialResult
+	blame  blame
+	stage  tlsStage
+	ip     netip.Addr // zero: none was tried
 }
 
 func (e *dialError) Unwrap() error { return &e.ReplyError }

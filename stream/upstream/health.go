@@ -70,8 +70,8 @@ func (p *Servers) opened(pl *pool, r *request, fault *dialError) {
 		log.Info("server reachable again")
 		return
 	}
-	if fault.address != "" {
-		log = log.With("address", fault.address)
+	if fault.ip.IsValid() {
+		log = log.With("address", netip.AddrPortFrom(fault.ip, pl.port).String())
 	}
 	log.Warn("server not reachable", "reason", fault.reason(pl))
 }
