@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync"
 
 	"sluice/internal/ui/shell"
 	"sluice/policy"
@@ -64,21 +65,25 @@ func (s service) listensAt(address string) bool {
 
 // CheckRewriting returns a note for each port at which the Postfix of this host rewrites the header of the routes' mail.
 func CheckRewriting(ctx context.Context, h *Host, routes []*policy.Route) (notes []string) {
-	if !h.canRead("/etc/postfix/main.cf") || !h.canRead("/etc/postfix/master.cf") {
-		return nil // postconf would pause for a second before it fails
-	}
-	p := readPostfixSettings(ctx, h)
-	if p == nil {
-		return nil
-	}
+	readOnce := sync.OnceValue(func() *postfix { // only if a route leads to this host
+		if !h.canRead("/etc/postfix/main.cf") || !h.canRead("/etc/postfix/master.cf") {
+			return nil // postconf would pause for a second before it fails
+		}
+		return readPostfixSettings(ctx, h)
+	})
 	for _, rt := range routes {
 		if rt.Identity == policy.IdentityProxyV1 || rt.Identity == policy.IdentityProxyV2 {
 			continue // Postfix takes the address in a PROXY header for that of the connection
 		}
 		for _, server := range rt.Servers {
-			if h.isOwn(server.Address) {
-				notes = appendNew(notes, p.listRewritingNotes(h, server.Address, rt.Identity == policy.IdentityXCLIENT)...)
+			if !h.isOwn(server.Address) {
+				continue
 			}
+			p := readOnce()
+			if p == nil {
+				return nil
+			}
+			notes = appendNew(notes, p.listRewritingNotes(h, server.Address, rt.Identity == policy.IdentityXCLIENT)...)
 		}
 	}
 	return notes

@@ -69,6 +69,9 @@ func TestRewritingIsNamedWithItsRemedy(t *testing.T) {
 func TestRewritingIsNotCheckedWithoutPostfix(t *testing.T) {
 	h := newHost(t)
 	h.installRewritingPostfix("2525 inet n - y - - smtpd\n")
+	if notes := h.checkRewriting("192.0.2.2:2525", policy.IdentityXCLIENT); notes != nil || h.ran != nil {
+		t.Errorf("for another host: got %q by %q", notes, h.ran)
+	}
 	h.outputs["postconf -x"] = "!permission denied"
 	if notes := h.checkRewriting("127.0.0.1:2525", policy.IdentityXCLIENT); notes != nil {
 		t.Error(notes)
