@@ -14,6 +14,10 @@ import (
 // the branch turns to one more server. That one can take the mail, but not refuse it: a neglected backup must not
 // bounce what the first would take later.
 
+// twinShare divides the patience with another address of the only host: 2 seconds by default. That is enough for a
+// server that works, and every greylisted message pays it if the address is dead.
+const twinShare = 5
+
 // turnToSecond makes the branch's next session one with another MX host, or else with another address of the only
 // one. It reports false if there is none, or if the branch has turned before.
 func (b *branch) turnToSecond() bool {

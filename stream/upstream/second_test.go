@@ -216,6 +216,7 @@ var onlyFirstHost = netip.MustParsePrefix("127.0.1.1/32")
 // startTwins gives the only MX host of y.test an address for each server. If dead is set, it has one more.
 func startTwins(t *testing.T, dead bool, servers ...*smtptest.Server) *outside {
 	o := newOutside(t)
+	o.settings.Relay.Patience = time.Hour
 	for i, s := range servers {
 		o.domain(fmt.Sprint(i+1, ".test"), s)
 		o.publish(fmt.Sprint("y.test. 60 IN A 127.0.1.", i+1))
