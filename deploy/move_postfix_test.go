@@ -142,6 +142,9 @@ func movePostfixHosts(t *testing.T) {
 	startInternet(t).publish("customer.test. MX 10 mx.example.test.")
 	d.boot()
 	d.run("cp /etc/postfix/ma*.cf /srv")
+	// On a quick machine, this test restarts Postfix more often than systemd allows.
+	d.run(`mkdir -p /run/systemd/system/postfix.service.d; echo -e '[Unit]\nStartLimitIntervalSec=0' > /run/systemd/system/postfix.service.d/restarts.conf
+		systemctl daemon-reload; [ "$(systemctl show -P StartLimitIntervalUSec postfix)" = 0 ]`)
 	bySetup := mailServer{
 		reset:   "cp /srv/ma*.cf /etc/postfix",
 		restart: "systemctl restart postfix; cp /etc/postfix/ma*.cf /root; (" + showPostfix + ") > before",
