@@ -5,6 +5,8 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/routing"
+	"sluice/policy"
 )
 
 // findLosses returns what a plan would hide: of the addresses that leave the list, or lead to another mailbox.
@@ -71,7 +73,7 @@ func (c *Pages) saveEdited(q *web.Call, list mailboxes.List, edited mailboxes.Ma
 type removalPage struct {
 	*mailboxes.Mailbox
 	Owner   string
-	Listed  bool // "recipients: listed"
+	Listed  bool // "recipients: listed" will reject its mail
 	MayPass bool
 	Losses  web.Losses
 }
@@ -89,8 +91,10 @@ func (c *Pages) askRemoval(q *web.Call, list mailboxes.List, owner string) (any,
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
+	parsed, _ := policy.ParseMailbox(mailbox.Address) // it is canonical
+	isRejected := c.settings.RecipientsOf(owner) == mailboxes.Listed && !routing.MayHaveMoved(c.site.Adviser().Policy, parsed)
 	return &removalPage{
 		Mailbox: mailbox, Owner: owner, Losses: c.findLosses(q, plan),
-		Listed: c.settings.RecipientsOf(owner) == mailboxes.Listed, MayPass: c.held.MailFor(q.Who).Administers(address),
+		Listed: isRejected, MayPass: c.held.MailFor(q.Who).Administers(address),
 	}, nil
 }
