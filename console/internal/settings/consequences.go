@@ -13,9 +13,12 @@ import (
 )
 
 // SaveAsked saves the changes for the settings that a request names. It warns of what the new values do not show: who
-// still has a role, and what has gone with a domain.
+// still has a role, what has gone with a domain, and which aliases a program has removed.
 func (c *Pages) SaveAsked(q *web.Call, owner string, in map[string]json.RawMessage, changes []settings.Change) error {
 	removals := c.describeRemovals(owner, changes) // afterwards there is nothing left to count
+	if q.JSON && in["aliases"] != nil {            // a form shows all aliases
+		removals = append(removals, c.describeRemovedAliases(owner, changes)...)
+	}
 	if err := c.gate.Save(q, changes); err != nil {
 		return err
 	}
@@ -62,6 +65,22 @@ func (c *Pages) describeRemovals(owner string, changes []settings.Change) (warni
 		warnings = append(warnings, describeRemoval(change.Owner, listed[change.Owner], c.setup.Names(change.Owner, settings.DKIM)))
 	}
 	return warnings
+}
+
+// describeRemovedAliases returns a warning if some changes remove aliases of an owner.
+func (c *Pages) describeRemovedAliases(owner string, changes []settings.Change) []string {
+	before := c.setup.Changed(owner).Aliases
+	var removed []string
+	for _, change := range changes {
+		if change.Kind == settings.Alias && change.Value == "" && before[change.Name] != "" {
+			removed = append(removed, change.Name)
+		}
+	}
+	if len(removed) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("The setting aliases replaces all aliases, so this removes %d of %d: %s. "+
+		"To add an alias and keep the others, use POST /settings/%s/aliases.", len(removed), len(before), web.NameFirst(removed), owner)}
 }
 
 // describeRemoval says what goes with a domain that has so many listed addresses, and DKIM keys with these selectors.
