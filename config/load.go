@@ -66,6 +66,9 @@ type File struct {
 const maxFile = 32 << 20
 
 // Load reads and checks a configuration. Do not use the File if one of the problems is an error.
+//
+// If m is nil, Load only reads the settings of the top level, such as an address. The File then has no tenants, routes
+// or Policy, and its Hash only shows that the file was read.
 func Load(s Source, m *Modules) (*File, Problems) {
 	l := &File{decoder: newDecoder(), name: s.File, modules: m, sums: map[string][sha256.Size]byte{}}
 	l.Settings.Live = s.Live
@@ -81,6 +84,10 @@ func Load(s Source, m *Modules) (*File, Problems) {
 	}
 	tree := treeOf(s.File, text, &l.problems)
 	if tree == nil {
+		return l, l.finish()
+	}
+	if m == nil {
+		l.decodeTopLevel(tree, s, root)
 		return l, l.finish()
 	}
 	l.addFolders(tree)

@@ -15,7 +15,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 )
 
@@ -45,7 +44,7 @@ func (f adminFlags) address(a *app) (string, error) {
 	if f.Config == "" {
 		src.File, src.Stdin = "-", strings.NewReader("")
 	}
-	l, found := assemble.Load(src)
+	l, found := config.Load(src, nil)
 	// Without a hash the file was not read. The default address may be that of another process.
 	if errs, _ := found.Split(); len(errs) > 0 && (l.Hash == "" && f.Config != "" || l.Faulty("admin.address")) {
 		return "", fmt.Errorf("the admin address is not known; give it with --admin, or correct this:\n%w", errs)
@@ -54,7 +53,7 @@ func (f adminFlags) address(a *app) (string, error) {
 }
 
 // adminAddressOf returns where this host reaches the process that runs with a configuration.
-func adminAddressOf(l *assemble.Loaded) (string, error) {
+func adminAddressOf(l *config.File) (string, error) {
 	if l.Admin.Address == "" {
 		return "", errNoAdmin
 	}

@@ -137,7 +137,7 @@ func (c *scanCommand) describeSettings() string {
 
 // fetchPolicy lays the changes and lists of the running process over a configuration.
 func fetchPolicy(a *app, conf *assemble.Loaded) (*policy.Snapshot, error) {
-	address, err := adminAddressOf(conf)
+	address, err := adminAddressOf(conf.File)
 	if err != nil {
 		return nil, err
 	}
