@@ -179,11 +179,24 @@ func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 		r := (&notice.Webhook{LookupHost: resolver.LookupHost}).Try(a.ctx, target, string(l.Hostname))
 		show(r, r.Works)
 	}
+	for _, p := range daemon.NameServerProblems(resolver.Servers()) { // last, as only failed look-ups show them
+		w := resolverWarning{Resolver: p.Subject, Works: true, Warning: p.What + ". " + p.Remedy}
+		show(w, w.Works)
+	}
 	if !all {
 		return exitCode(exitFailed)
 	}
 	return nil
 }
+
+// A resolverWarning says why look-ups of other tests have failed.
+type resolverWarning struct {
+	Resolver string `json:"resolver"`
+	Works    bool   `json:"works"` // always: those tests have their own verdicts
+	Warning  string `json:"warning"`
+}
+
+func (w resolverWarning) String() string { return "DNS: warning: " + w.Warning }
 
 // forJSON returns a problem in the form of check-config --json.
 func forJSON(p config.Problem) any {

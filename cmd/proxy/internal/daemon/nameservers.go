@@ -20,7 +20,7 @@ func openResolver(conf site.Config, log *slog.Logger) (*dns.Resolver, service) {
 	return resolver, service{
 		apply:    func(next *site.State) { resolver.Set(next.Config.DNSSettings()) },
 		run:      func(ctx context.Context) { resolver.Watch(ctx, log) },
-		problems: func() []problem.Problem { return nameServerProblems(resolver.Servers()) },
+		problems: func() []problem.Problem { return NameServerProblems(resolver.Servers()) },
 		gauges:   func(w io.Writer) { writeNameServers(w, resolver.Servers()) },
 	}
 }
@@ -29,8 +29,8 @@ func hasWorkingResolver(servers []dns.ServerState) bool {
 	return slices.ContainsFunc(servers, func(s dns.ServerState) bool { return s.Since.IsZero() })
 }
 
-// nameServerProblems returns a problem for each name server that is down.
-func nameServerProblems(servers []dns.ServerState) (all []problem.Problem) {
+// NameServerProblems returns a problem for each name server that is down.
+func NameServerProblems(servers []dns.ServerState) (all []problem.Problem) {
 	others := hasWorkingResolver(servers)
 	remedy := "Start it again, or correct dns.servers or /etc/resolv.conf. "
 	if others {
