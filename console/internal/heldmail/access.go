@@ -19,7 +19,7 @@ import (
 
 // isFiledUnderRcpt reports whether a stored message came for the very mailbox that has it. It asks no store.
 func (m Mail) isFiledUnderRcpt(h quarantine.Held) bool {
-	return !h.IsStray() && m.access().Shelves.Covers(vault.OfAddresses(h.Rcpt), h.ID) && len(m.c.site.TenureOf(h.Rcpt).Renames) == 0
+	return !h.IsStray() && m.access().Shelves.Covers(vault.OfAddresses(h.Rcpt), h.ID) && len(m.c.backend.TenureOf(h.Rcpt).Renames) == 0
 }
 
 // recordUse records access to a message. That is told to its recipient, or, if she has left, to the tenant or the operators.
@@ -65,7 +65,7 @@ func (c *Pages) tenantFor(p *web.Person, mailbox string) string {
 
 // recordSearch records a search for all whose mail it reads, as even a search without a result tells something.
 func (m Mail) recordSearch(q *web.Call, mailbox string, query quarantine.Query, words string) error {
-	t, isOwn := m.c.site.TenureOf(mailbox), m.c.rights.IsOwn(m.who, mailbox)
+	t, isOwn := m.c.backend.TenureOf(mailbox), m.c.rights.IsOwn(m.who, mailbox)
 	if isOwn && !query.NoOthers {
 		words = "…" // what he looks for in his own mail is private
 	}
@@ -96,7 +96,7 @@ func (m Mail) recordForOthers(q *web.Call, mailbox string, query vault.Query, ki
 	if len(recipients) == 0 {
 		return nil
 	}
-	query.Scope = vault.OfMailboxes(m.c.site.TenureOf(mailbox).Names, slices.Collect(maps.Keys(recipients)))
+	query.Scope = vault.OfMailboxes(m.c.backend.TenureOf(mailbox).Names, slices.Collect(maps.Keys(recipients)))
 	boxes := map[string]string{} // an id of each
 	for e, err := range shelves.Walk(q.Context(), query) {
 		if err != nil {

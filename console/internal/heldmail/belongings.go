@@ -32,7 +32,7 @@ func (c *Pages) FindBelongings(ctx context.Context, addresses []string) (_ map[s
 	byTenant, stored := map[string][]string{}, map[string]int{}
 	for _, address := range addresses {
 		for _, name := range c.listNames(address) {
-			if tenant, ours := c.setup.TenantOf(name); ours && c.site.TenureOf(name).Lent == 0 { // or its mail is hidden already
+			if tenant, ours := c.setup.TenantOf(name); ours && c.backend.TenureOf(name).Lent == 0 { // or its mail is hidden already
 				byTenant[tenant] = append(byTenant[tenant], name)
 			}
 		}
@@ -49,7 +49,7 @@ func (c *Pages) FindBelongings(ctx context.Context, addresses []string) (_ map[s
 		for _, name := range c.listNames(address) {
 			b.Stored += stored[name]
 		}
-		if m, _ := policy.ParseMailbox(address); c.setup.RecordOwner(address) == address || c.site.Adviser().Policy.IsJoined(m) {
+		if m, _ := policy.ParseMailbox(address); c.setup.RecordOwner(address) == address || c.backend.Adviser().Policy.IsJoined(m) {
 			b.Entries = c.listEntries(address)
 		}
 		if !b.IsEmpty() {
@@ -68,7 +68,7 @@ var errTooMuchHeld = errors.New("too much mail is quarantined at its senders to 
 func (c *Pages) listNames(address string) []string {
 	names := []string{address}
 	m, _ := policy.ParseMailbox(address) // it is canonical
-	for _, joined := range c.site.Adviser().Policy.JoinedAddresses(m) {
+	for _, joined := range c.backend.Adviser().Policy.JoinedAddresses(m) {
 		names = append(names, string(joined.AppendAddress(nil)))
 	}
 	return names
@@ -106,7 +106,7 @@ func (c *Pages) countStored(ctx context.Context, addresses []string, counts map[
 		since   time.Time
 	}
 	shelves, byBox := c.MailFor(nil).access().Shelves, map[string]holder{}
-	scope := vault.OfMailboxes(c.site.TenureOf(addresses[0]).Names, addresses)
+	scope := vault.OfMailboxes(c.backend.TenureOf(addresses[0]).Names, addresses)
 	for _, shelf := range []vault.Shelf{vault.Waiting, vault.Held, vault.Copy} {
 		for e, err := range shelves.Walk(ctx, vault.Query{Shelf: shelf, Scope: scope}) {
 			if err != nil {
@@ -115,7 +115,7 @@ func (c *Pages) countStored(ctx context.Context, addresses []string, counts map[
 			h, known := byBox[e.Box]
 			if !known {
 				if i := slices.IndexFunc(addresses, func(a string) bool { return shelves.Covers(vault.OfAddresses(a), e.ID) }); i >= 0 {
-					h = holder{addresses[i], tenure.Time(c.site.TenureOf(addresses[i]).FindStart().Since).Truncate(time.Second)}
+					h = holder{addresses[i], tenure.Time(c.backend.TenureOf(addresses[i]).FindStart().Since).Truncate(time.Second)}
 				}
 				byBox[e.Box] = h
 			}

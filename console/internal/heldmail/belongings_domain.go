@@ -17,7 +17,7 @@ import (
 // are empty. unchecked says why there may be more, or is "".
 func (c *Pages) FindBelongingsAt(ctx context.Context, domain string) (_ map[string]web.Belongings, unchecked string) {
 	found := map[string]bool{}
-	if people, ok := c.site.Adviser().People.(interface{ OwnersNear(string) iter.Seq[string] }); ok {
+	if people, ok := c.backend.Adviser().People.(interface{ OwnersNear(string) iter.Seq[string] }); ok {
 		for owner := range people.OwnersNear(domain) {
 			found[owner] = true
 		}
@@ -51,7 +51,7 @@ func (c *Pages) findFiled(ctx context.Context, domain string, addresses map[stri
 	ctx, cancel := context.WithTimeout(ctx, countTime)
 	defer cancel()
 	shelves, isOpened := c.MailFor(nil).access().Shelves, map[string]bool{}
-	scope := vault.OfTenants(c.site.TenureOf(domain).Names...)
+	scope := vault.OfTenants(c.backend.TenureOf(domain).Names...)
 	for _, shelf := range []vault.Shelf{vault.Waiting, vault.Held, vault.Copy} {
 		tried := map[string]bool{}
 		for e, err := range shelves.Walk(ctx, vault.Query{Shelf: shelf, Scope: scope}) {

@@ -40,7 +40,7 @@ func (c *Pages) whose(q *web.Call, holder string) (p vaultaccess.Person, err err
 	p = vaultaccess.Person{Names: c.setup.Tenures(), Address: address, Present: holder != FormerHolder, Former: holder != PresentHolder}
 	if p.Strays = q.Who.All && !p.Present; c.setup.RecordOwner(address) == address {
 		p.Addresses = c.Site.Addresses(address)
-	} else if t := c.site.TenureOf(address); t.Lent != 0 && t.To == "" {
+	} else if t := c.backend.TenureOf(address); t.Lent != 0 && t.To == "" {
 		p.Present = true // a colleague holds the address, so its last recipient is a former holder too
 	}
 	return p, nil
@@ -71,7 +71,7 @@ func (c *Pages) askErasure(q *web.Call) (any, error) {
 func (c *Pages) erasureOf(q *web.Call, p vaultaccess.Person) *Erasure {
 	_, ours := c.setup.TenantOf(p.Address)
 	page := &Erasure{Mailbox: p.Address, Remains: c.describeRemains(q.Who), Former: !p.Present && ours, Lent: p.Addresses == nil, Outside: !ours}
-	page.Shared = p.Present && p.Former && p.Addresses != nil && c.site.TenureOf(p.Address).FindStart().Number > 0
+	page.Shared = p.Present && p.Former && p.Addresses != nil && c.backend.TenureOf(p.Address).FindStart().Number > 0
 	return page
 }
 
@@ -286,7 +286,7 @@ func (c *Pages) findPeriods(p vaultaccess.Person) map[string][]period {
 		addresses = []string{p.Address}
 	}
 	for _, address := range addresses {
-		switch t := c.site.TenureOf(address); {
+		switch t := c.backend.TenureOf(address); {
 		case p.Addresses == nil && t.Lent != 0:
 			periods[address] = []period{{t.FindStart().Since, t.Lent}}
 		case address == p.Address && t.IsWhole(), address != p.Address && (t.To != "" || t.Lent != 0):
@@ -297,7 +297,7 @@ func (c *Pages) findPeriods(p vaultaccess.Person) map[string][]period {
 	}
 	for old, r := range tenure.ListGivenUp(c.setup.Tenures(), tenure.ListOwn(c.setup.Tenures(), p.Address, addresses)) {
 		if all, hasAgain := periods[old]; hasAgain && all == nil {
-			periods[old] = []period{{c.site.TenureOf(old).Lent, noEnd}}
+			periods[old] = []period{{c.backend.TenureOf(old).Lent, noEnd}}
 		}
 		periods[old] = append(periods[old], period{r.Start.Since, r.End.Since})
 	}
@@ -306,7 +306,7 @@ func (c *Pages) findPeriods(p vaultaccess.Person) map[string][]period {
 
 // findFormerPeriods returns the times of those who had an address and have left.
 func (c *Pages) findFormerPeriods(address string) (all []period) {
-	t, since := c.site.TenureOf(address), int64(0)
+	t, since := c.backend.TenureOf(address), int64(0)
 	add := func(until int64) {
 		if since < until {
 			all = append(all, period{since, until})
@@ -328,7 +328,7 @@ func (c *Pages) limitHistory(address string, periods []period) *tracking.Tenure 
 		return nil
 	}
 	var spans []tenure.Span
-	for _, whole := range c.site.TenureOf(address).Spans {
+	for _, whole := range c.backend.TenureOf(address).Spans {
 		for _, p := range periods {
 			s := tenure.Span{Name: whole.Name, Since: max(whole.Since, p.since), Until: p.until}
 			if whole.Until != 0 {

@@ -44,11 +44,11 @@ func (c *Pages) findTenant(q *web.Call) (t namedTenant, err error) {
 	switch {
 	case which != "" && which != PresentHolder && which != FormerHolder:
 		return t, web.BadInput("holder", "This must be present or former.")
-	case c.site.Incomplete():
+	case c.backend.Incomplete():
 		return t, errHoldersUnknown
 	}
 	t.name = q.PathValue("name")
-	if t.holder, err = tenure.ChooseHolder(t.name, which, c.site.ListHolders(t.name)); err != nil {
+	if t.holder, err = tenure.ChooseHolder(t.name, which, c.backend.ListHolders(t.name)); err != nil {
 		return t, web.Conflict("holder", "Nothing was erased: "+err.Error()+".")
 	}
 	if c.setup.HasVault() {
@@ -129,7 +129,7 @@ func (c *Pages) limitTenantsHistory(t namedTenant) map[string]*tracking.Tenure {
 	}
 	present, _ := c.setup.Resolver.Tenant(t.name)
 	for _, domain := range present.Domains {
-		if spans := c.site.TenureOf(domain).Spans; len(spans) > len(t.holder.Spans) {
+		if spans := c.backend.TenureOf(domain).Spans; len(spans) > len(t.holder.Spans) {
 			tenures[domain] = &tracking.Tenure{Tenant: tenure.Join("", spans)}
 		}
 	}
@@ -138,7 +138,7 @@ func (c *Pages) limitTenantsHistory(t namedTenant) map[string]*tracking.Tenure {
 
 // listReports returns the reports of a tenant's users and staff.
 func (c *Pages) listReports(h tenure.Holder) []*reported.Record {
-	desk := c.site.ReportDesk()
+	desk := c.backend.ReportDesk()
 	if desk == nil {
 		return nil
 	}

@@ -401,7 +401,7 @@ func (m Mail) care(ctx context.Context) (vault.CareReport, error) {
 
 // countRelease counts that a person has released a message to a mailbox.
 func (c *Pages) countRelease(mailbox string) {
-	if counter := c.site.Counter(); counter != nil {
+	if counter := c.backend.Counter(); counter != nil {
 		tenant, _ := c.setup.TenantOf(mailbox)
 		counter.AddOne(tenant, stats.Released)
 	}

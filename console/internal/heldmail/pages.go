@@ -18,7 +18,7 @@ type Pages struct {
 	turns    *web.Turns
 	log      *web.Log
 	Site     web.Site
-	site     backend.Site[web.Tenant, web.DNSRecord]
+	backend  backend.Site[web.Tenant, web.DNSRecord]
 	Book     web.Records
 	history  history
 	desk     func() *quarantine.Desk
@@ -35,7 +35,7 @@ func New(from *web.Core, reportPages *reports.Pages) *Pages {
 	}
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, turns: from.Turns, log: from.Log,
-		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, history: mail, reports: reportPages,
+		Site: from.Config.Site, backend: from.Backend, Book: from.Config.Book, history: mail, reports: reportPages,
 		desk:     func() *quarantine.Desk { return from.Config.Desk },
 		Erasures: make(chan struct{}, MaxErasures),
 	}

@@ -62,7 +62,7 @@ func (c *Pages) IsOn(s *Shelf, owner string) bool {
 	if c.needVault() != nil {
 		return false
 	}
-	return s == CopyShelf && c.site.KeepsCopies(owner) || s == WaitingShelf && c.site.Spools(owner)
+	return s == CopyShelf && c.backend.KeepsCopies(owner) || s == WaitingShelf && c.backend.Spools(owner)
 }
 
 // IsOnFor reports whether mail that p may see comes onto a shelf.

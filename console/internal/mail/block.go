@@ -28,7 +28,7 @@ func (c *Pages) saveBlocks(q *web.Call, blocks []Remedy, reach string, row *tabl
 	}
 	var changes []settings.Change
 	for _, b := range done.Blocked {
-		outranking := c.site.Adviser().ListOutranking(b.Owner, b.Entry, remedy.SeenIn(row.outcome))
+		outranking := c.backend.Adviser().ListOutranking(b.Owner, b.Entry, remedy.SeenIn(row.outcome))
 		changes = append(changes, web.ListChanges(b.Owner, web.Listing{Block: []string{b.Entry}}, web.Listing{Allow: outranking})...)
 		for _, entry := range outranking {
 			done.Removed = append(done.Removed, Remedy{b.Owner, settings.Allow, entry})
@@ -64,7 +64,7 @@ func (c *Pages) widenBlocks(p *web.Person, blocks []Remedy, reach string) (wide 
 // listTenantOwners returns the owners whose lists hold for everybody in a mailbox's tenant, and for no other tenant.
 func (c *Pages) listTenantOwners(mailbox string) []string {
 	tenant, _ := c.setup.TenantOf(mailbox)
-	if named, _ := c.site.CountTenants(); tenant == "" && named > 0 { // domains without a tenant share no list
+	if named, _ := c.backend.CountTenants(); tenant == "" && named > 0 { // domains without a tenant share no list
 		return web.Union(c.setup.Tenant("").Domains, []string{policy.DomainOf(mailbox)})
 	}
 	return []string{policy.TenantOwner + tenant}
@@ -87,7 +87,7 @@ func (v *view) MayBlockWidely(rows []*tableRow) bool {
 
 // MayBlockForAll reports whether there are tenants, and the reader can block for all of them.
 func (v *view) MayBlockForAll() bool {
-	named, _ := v.pages.site.CountTenants()
+	named, _ := v.pages.backend.CountTenants()
 	return named > 0 && v.pages.rights.MaySet(v.Call.Who, policy.Everybody, settings.Block)
 }
 

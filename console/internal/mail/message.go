@@ -15,8 +15,9 @@ import (
 	"sluice/tracking"
 )
 
-// A messageView is one message in any of its three places: the pane beside the table, the page of its story, and the
-// page of a stored message. Only Stored has any of its text, so opening the other two needs no record.
+// A messageView is one message in any of its three places: the pane beside the table has the field table, the page of a
+// stored message has Stored, and the page of its story has neither. Only Stored has any of its text, so opening the other
+// two needs no record.
 type messageView struct {
 	*tableRow // nil: Wrong says why
 	Wrong     *web.Failure
@@ -29,8 +30,8 @@ type messageView struct {
 	Others  []*tableRow // the sender's latest other mail
 	IsAlone bool        // there is none in the last closeDays
 
-	Stored *HeldMessage // nil, except on the page of a stored message
-	table  *table       // nil, except in the pane
+	Stored *HeldMessage
+	table  *table
 
 	Place          int    // among the table's rows, from 1; 0: it is not there
 	Previous, Next string // keys of its neighbours
@@ -72,7 +73,7 @@ func (v *view) ViewStored(stored *HeldMessage) *messageView {
 // viewForStaff returns a view with what is held of the message, and with its sender's other mail.
 func (c *Pages) viewForStaff(q *web.Call, row *tableRow, attempt *story) *messageView {
 	m := &messageView{tableRow: row, Story: attempt, Attempt: attempt}
-	if row.attempt != nil {
+	if row.recorded != nil {
 		m.Story = c.tellStory(q, row.outcome)
 	}
 	var err error

@@ -17,7 +17,7 @@ type Pages struct {
 	gate    *web.Gate
 	log     *web.Log
 	Site    web.Site
-	site    backend.Site[web.Tenant, web.DNSRecord]
+	backend backend.Site[web.Tenant, web.DNSRecord]
 	Book    web.Records
 	Mail    web.Mail
 	recent  web.RecentFinder
@@ -32,7 +32,7 @@ type Pages struct {
 func New(from *web.Core, reportPages *reports.Pages, held *heldmail.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
-		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail, recent: from.Recent, reports: reportPages, held: held,
+		Site: from.Config.Site, backend: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail, recent: from.Recent, reports: reportPages, held: held,
 		senderPages: make(chan struct{}, maxSenderPages), strangers: new(strangerSearch),
 	}
 }

@@ -36,7 +36,7 @@ func (v *view) listReaches(row *tableRow) []web.MenuItem {
 // recipient, and like proposeEntries what to say if there is none.
 func (c *Pages) widenAllows(p *web.Person, allows []Remedy, reach string, o *tracking.Outcome) (_ []Remedy, none error) {
 	wide, _ := c.widenBlocks(p, allows, reach)
-	for _, one := range c.site.Adviser().Cases(o) {
+	for _, one := range c.backend.Adviser().Cases(o) {
 		isSeen := c.rights.Over(p, one.Mailbox) != web.Nobody // an alias may lead to another tenant
 		if isSeen && !slices.ContainsFunc(wide, func(r Remedy) bool { return one.WouldAllow(r.Owner, r.Entry) }) {
 			return nil, web.Conflict("", errNoAllowEntry.Text+" The sender is blocked for "+web.Plain(one.Mailbox)+".")

@@ -19,11 +19,11 @@ func (c *Pages) remedies(p *web.Person, o *tracking.Outcome) []Remedy {
 
 // listAllowable returns the recipients for whom a message was stopped, and whom it would reach from an allowed sender.
 func (c *Pages) listAllowable(o *tracking.Outcome) []remedy.Case {
-	return slices.DeleteFunc(c.site.Adviser().ListStopped(o), func(one remedy.Case) bool { return len(one.Obstacles()) > 0 })
+	return slices.DeleteFunc(c.backend.Adviser().ListStopped(o), func(one remedy.Case) bool { return len(one.Obstacles()) > 0 })
 }
 
 func (c *Pages) entriesFor(p *web.Person, o *tracking.Outcome) []string {
-	return c.site.Adviser().Entries(o, c.isStaffFor(p, o))
+	return c.backend.Adviser().Entries(o, c.isStaffFor(p, o))
 }
 
 func (c *Pages) isStaffFor(p *web.Person, o *tracking.Outcome) bool {
@@ -33,7 +33,7 @@ func (c *Pages) isStaffFor(p *web.Person, o *tracking.Outcome) bool {
 // offer returns the first of some entries that works, for each owner to whose list p may add it: the recipients, and then
 // their domains. list may be the exceptions for file types.
 func (c *Pages) offer(p *web.Person, o *tracking.Outcome, list string, entries ...string) []Remedy {
-	cases := slices.DeleteFunc(c.site.Adviser().Cases(o), func(one remedy.Case) bool {
+	cases := slices.DeleteFunc(c.backend.Adviser().Cases(o), func(one remedy.Case) bool {
 		return list == settings.Allow && remedy.IsStopped(o) && len(one.Obstacles()) > 0 || list == ruleset.Exception && !one.WouldPassWithout(web.FileTypeRule)
 	})
 	return c.offerFor(p, cases, list, entries)
@@ -72,7 +72,7 @@ const mostListNotes = 5
 
 // ExplainLists says why entries did not count for a message, or would not.
 func (v *view) ExplainLists(s *story) (all []remedy.Sentence) {
-	for _, one := range v.pages.site.Adviser().ListStopped(s.Outcome) {
+	for _, one := range v.pages.backend.Adviser().ListStopped(s.Outcome) {
 		role := v.pages.rights.Over(v.Call.Who, one.Mailbox) // an alias may lead to another tenant
 		for _, said := range one.Explain(role >= web.Helpdesk) {
 			if role != web.Nobody && len(all) < mostListNotes && !slices.Contains(all, said) {

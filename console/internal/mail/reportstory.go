@@ -30,7 +30,7 @@ func (c *Pages) offerReport(q *web.Call, o *tracking.Outcome) *storyReport {
 	if !q.Who.All {
 		r.Appeal = c.findAppeal(q.Who, o)
 	}
-	if desk := c.site.ReportDesk(); desk != nil {
+	if desk := c.backend.ReportDesk(); desk != nil {
 		for _, made := range desk.OfMessage(o.ID) {
 			if desk.IsIn(reports.ScopeOf(q.Who), made) {
 				r.Made = append(r.Made, c.reports.RowOf(q.Who, made))

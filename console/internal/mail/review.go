@@ -204,7 +204,7 @@ func (c *Pages) putOnList(q *web.Call, in reviewRequest, row *tableRow, to *revi
 // With ofList the sender is the row's mailing list.
 func (c *Pages) proposeEntries(p *web.Person, list string, row *tableRow, ofList bool) (_ []Remedy, none error) {
 	o := row.outcome
-	allow, block := c.entriesFor(p, o), o.Origin().BlockEntry(c.site.IsShared)
+	allow, block := c.entriesFor(p, o), o.Origin().BlockEntry(c.backend.IsShared)
 	if row.held != nil {
 		if _, block = c.held.MailFor(p).Entries(*row.held); row.held.IsStray() {
 			allow = nil
@@ -222,7 +222,7 @@ func (c *Pages) proposeEntries(p *web.Person, list string, row *tableRow, ofList
 		return c.offer(p, o, list, block), errNoBlockEntry
 	case o.Rule == "" && o.Ending() != tracking.Delivered:
 		return nil, errAllowUseless
-	case remedy.IsStopped(o) && slices.ContainsFunc(c.site.Adviser().Cases(o), func(one remedy.Case) bool { return len(one.Obstacles()) > 0 }):
+	case remedy.IsStopped(o) && slices.ContainsFunc(c.backend.Adviser().Cases(o), func(one remedy.Case) bool { return len(one.Obstacles()) > 0 }):
 		return c.offer(p, o, list, allow...), errAllowUseless
 	}
 	return c.offer(p, o, list, allow...), errNoAllowEntry

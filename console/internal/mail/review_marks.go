@@ -33,7 +33,7 @@ var (
 	errManyReviews = &web.Failure{Status: http.StatusConflict, Text: "Not saved. The limit is 3,000 reviews in 30 days."}
 )
 
-func (c *Pages) keepsReviews() bool { return c.setup.TakesReports() && c.site.ReportDesk() != nil }
+func (c *Pages) keepsReviews() bool { return c.setup.TakesReports() && c.backend.ReportDesk() != nil }
 
 // KeepsReviews reports whether there is a tab "To review".
 func (v *view) KeepsReviews() bool { return v.pages.keepsReviews() }
@@ -53,7 +53,7 @@ func (c *Pages) addJudgement(p *web.Person, row *tableRow) {
 	if row.Judged = nil; !row.MayJudge || !c.keepsReviews() {
 		return
 	}
-	desk, asked := c.site.ReportDesk(), c.findRequestTime(row)
+	desk, asked := c.backend.ReportDesk(), c.findRequestTime(row)
 	records := slices.DeleteFunc(slices.Compact([]*reported.Record{desk.FindReview(o.ID), desk.FindReview(reviewKeyOf(o))}),
 		func(r *reported.Record) bool { return r == nil || r.Time.Before(asked) })
 	if len(records) == 0 {
@@ -107,7 +107,7 @@ func (c *Pages) judge(q *web.Call, in reviewRequest, row *tableRow, to *reviewed
 		to.Report = &done
 	}
 	// A report may get no record, and names only one attempt.
-	if r := c.site.ReportDesk().FindReview(reviewKeyOf(row.outcome)); r == nil || r.Time.Before(c.findRequestTime(row)) {
+	if r := c.backend.ReportDesk().FindReview(reviewKeyOf(row.outcome)); r == nil || r.Time.Before(c.findRequestTime(row)) {
 		if err := c.markReviewed(q, row); err != nil && to.Report == nil {
 			return err
 		}

@@ -69,7 +69,7 @@ func (c *Pages) findReviewRows(q *web.Call, t *table) error {
 // Unless deep is set, it stops early at a busy site, and has only the latest days.
 func (c *Pages) findUnjudged(q *web.Call, until, judged time.Time, deep bool) *reviewQueue {
 	asked, err := c.held.MailInScope(q).List(q.Context(), quarantine.Query{Asked: true, Limit: web.MaxRows})
-	r := &reviewQueue{Incomplete: err != nil || asked.Incomplete || asked.Next != "" || c.site.ReportDesk().CheckRead(q.Context()) != nil}
+	r := &reviewQueue{Incomplete: err != nil || asked.Incomplete || asked.Next != "" || c.backend.ReportDesk().CheckRead(q.Context()) != nil}
 	isAsked := map[string]bool{}
 	for _, h := range asked.Held {
 		row := c.rowOfHeld(h)
@@ -126,7 +126,7 @@ func (c *Pages) findDailyCalls(q *web.Call, r *reviewQueue, until time.Time, dee
 		search(tracking.Query{MinScore: new(lowestCall(thresholds[0])), MaxScore: new(thresholds[n-1] + callReach)},
 			func(o *tracking.Outcome) bool { return rankCall(o.Score, thresholds) != noCall })
 	}
-	for i := 0; c.site.HasModel() && i < len(catalog.AdverseAnswers); i++ {
+	for i := 0; c.backend.HasModel() && i < len(catalog.AdverseAnswers); i++ {
 		// Depth only bounds a search by score. A subject may have the word too.
 		search(tracking.Query{Words: catalog.AdverseAnswers[i : i+1], MaxScore: new(math.MaxFloat64)}, backend.IsModelsCall)
 	}

@@ -142,7 +142,7 @@ func (c *Pages) findListed(p *web.Person, o *tracking.Outcome, f tracking.Findin
 	}
 	for _, to := range o.To {
 		mailbox, _ := policy.ParseMailbox(tracking.QuoteAddress(to.Address)) // an invalid one has no entries of its own
-		entry := c.site.Adviser().Policy.FindEntry(mailbox, o.Origin(), f.Rule, f.Detail)
+		entry := c.backend.Adviser().Policy.FindEntry(mailbox, o.Origin(), f.Rule, f.Detail)
 		if entry != "" && (f.Detail == "mailbox" || c.rights.Over(p, to.Address) >= web.Helpdesk) {
 			return web.Plain(entry)
 		}
@@ -156,7 +156,7 @@ func (c *Pages) findBanned(p *web.Person, o *tracking.Outcome, f tracking.Findin
 		return ""
 	}
 	for _, to := range o.To {
-		entry, isTopLevel := c.site.FindBanned(to.Address, f.Rule, f.Detail)
+		entry, isTopLevel := c.backend.FindBanned(to.Address, f.Rule, f.Detail)
 		if entry != "" && c.rights.Over(p, to.Address) >= web.Admin && (!isTopLevel || c.rights.Over(p, policy.Everybody) >= web.Admin) {
 			return entry
 		}

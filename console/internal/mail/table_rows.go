@@ -24,8 +24,8 @@ type tableRow struct {
 	Judged   *judgement // nil: by nobody
 
 	held *quarantine.Held // nil: it is from the history
-	// attempt is the record as the history has it, if addArrivals has replaced outcome.
-	attempt *tracking.Outcome
+	// recorded is the outcome as the history has it, if addArrivals has replaced outcome.
+	recorded *tracking.Outcome
 }
 
 // rowOfHeld returns the row of a held message. Its outcome has only what the quarantine knows, which outlasts the history.
@@ -52,7 +52,7 @@ func (c *Pages) rowOfOutcome(q *web.Call, o *tracking.Outcome) *tableRow {
 	c.addArrivals(q, one, nil)
 	row := &tableRow{Message: one[0], Key: o.ID}
 	if row.outcome != o {
-		row.attempt = o
+		row.recorded = o
 	}
 	return row
 }

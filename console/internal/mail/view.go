@@ -49,7 +49,7 @@ func (v *view) Client(helo string) any {
 }
 
 // HasModel reports whether a language model is configured.
-func (v *view) HasModel() bool { return v.pages.site.HasModel() }
+func (v *view) HasModel() bool { return v.pages.backend.HasModel() }
 
 // Seconds returns the time of day with seconds.
 func (v *view) Seconds(t time.Time) string { return t.In(v.Now.Location()).Format("15:04:05") }

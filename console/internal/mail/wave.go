@@ -81,7 +81,7 @@ func mayHaveCopies(o *tracking.Outcome) bool {
 
 // CopiesPath returns the path of the list of a message's copies, or "" if the reader has none.
 func (v *view) CopiesPath(s *story) string {
-	if !v.Staff() || v.pages.site.ReportDesk() == nil || s.Outcome.ID == "" || !mayHaveCopies(s.Outcome) {
+	if !v.Staff() || v.pages.backend.ReportDesk() == nil || s.Outcome.ID == "" || !mayHaveCopies(s.Outcome) {
 		return ""
 	}
 	return "/mail?" + copiesField + "=" + url.QueryEscape(s.Outcome.ID)
@@ -93,7 +93,7 @@ func (c *Pages) findWave(q *web.Call, query tracking.Query, place wavePlace, fie
 	switch {
 	case q.Who.Highest() < web.Helpdesk:
 		return nil, errStaffSearch
-	case c.site.ReportDesk() == nil:
+	case c.backend.ReportDesk() == nil:
 		return nil, reports.ErrNoReports
 	case fields.Get("q")+fields.Get("near") != "", len(named) > 1:
 		return nil, web.BadInput(named[0], "This cannot be combined with q or near, or with another of copies_of, related_to and contains.")
@@ -157,7 +157,7 @@ func (c *Pages) findIDs(q *web.Call, w *wave, query tracking.Query, place wavePl
 		s.Parts = &w.Target.Parts
 	}
 	if step = (origin.Found{Since: w.time, Until: w.time}); w.Comparable {
-		step = c.site.ReportDesk().FindCopies(q.Context(), s)
+		step = c.backend.ReportDesk().FindCopies(q.Context(), s)
 	}
 	w.takeStep(step, place.from == 0)
 	switch w.field {
@@ -173,7 +173,7 @@ func (c *Pages) findIDs(q *web.Call, w *wave, query tracking.Query, place wavePl
 
 // findSource returns the wave of the message or report with an id, without its copies.
 func (c *Pages) findSource(q *web.Call, id string) (*wave, error) {
-	w, desk := &wave{Of: id, id: id}, c.site.ReportDesk()
+	w, desk := &wave{Of: id, id: id}, c.backend.ReportDesk()
 	report := desk.Get(id)
 	if report != nil && !report.Neutral && desk.IsIn(reports.ScopeOf(q.Who), report) {
 		w.id, w.time = report.Message, report.Time

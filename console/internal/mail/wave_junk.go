@@ -59,7 +59,7 @@ func (c *Pages) findTenantOfPage(q *web.Call, typed string) (tenant string, isWh
 		}
 		tenant, isWhole = own[0].Name, true
 	}
-	if named, _ := c.site.CountTenants(); named > 0 {
+	if named, _ := c.backend.CountTenants(); named > 0 {
 		tenant = cmp.Or(tenant, policy.TenantOwner) // the main organisation has no name
 	}
 	return tenant, isWhole

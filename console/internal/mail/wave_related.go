@@ -47,7 +47,7 @@ func (c *Pages) addNewLinks(q *web.Call, w *wave, owners []string, hours mailque
 	if len(links) == 0 {
 		return nil
 	}
-	step := c.site.ReportDesk().FindCopies(q.Context(), origin.Search{Parts: &origin.Parts{Links: links}, Time: w.time})
+	step := c.backend.ReportDesk().FindCopies(q.Context(), origin.Search{Parts: &origin.Parts{Links: links}, Time: w.time})
 	w.Stored, w.Since, w.Until = step.IsStored, step.Since, step.Until
 	w.silent, w.IsPartial = append(w.silent, step.Silent...), w.IsPartial || step.HasMore
 	for i := range links {

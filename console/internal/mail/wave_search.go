@@ -29,7 +29,7 @@ func (c *Pages) readTarget(text string) (*wave, error) {
 	if !ok {
 		return nil, errNoTarget
 	}
-	t, err := c.site.ReportDesk().NewTarget(named.Hosts, named.Hashes)
+	t, err := c.backend.ReportDesk().NewTarget(named.Hosts, named.Hashes)
 	return &wave{Of: text, Target: &t, Comparable: len(t.Links)+len(t.Files) > 0, time: c.setup.Now()}, err
 }
 
@@ -48,7 +48,7 @@ func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPag
 	isNamed = isNamed && !s.isAboutMessage(named, page)
 	page.mayBeContent = isNamed || len(s.text.Words) > 0 && !page.reading.namesIDs()
 	page.lacksSubjects = !c.keepsSubjects()
-	if !isNamed || q.Who.Highest() < web.Helpdesk || c.site.ReportDesk() == nil {
+	if !isNamed || q.Who.Highest() < web.Helpdesk || c.backend.ReportDesk() == nil {
 		return page, nil
 	}
 	fields := moveToContains(page.Query)

@@ -80,7 +80,7 @@ func (w *wave) copyOf(m *Message) origin.Copy {
 
 // tickCopies sets Copy in the rows of a wave.
 func (c *Pages) tickCopies(w *wave) {
-	desk, source := c.site.ReportDesk(), &w.origin
+	desk, source := c.backend.ReportDesk(), &w.origin
 	ago := c.setup.Now().Sub(w.time).Truncate(time.Hour) // by now the wave's own senders may be known
 	known, hasOthers := map[[2]string]bool{}, map[string]bool{}
 	for _, m := range w.All {

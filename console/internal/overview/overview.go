@@ -81,7 +81,7 @@ type coverage struct {
 // coverageOf returns that of a result for a period that begins at a time. Without stores nobody knows what
 // stopped pods have counted.
 func (c *Pages) coverageOf(r *stats.Result, begin time.Time) coverage {
-	v := coverage{Zone: "UTC", Since: r.Since.UTC(), Durable: c.site.Counter().Durable(), Silent: append([]string{}, r.Silent...), Lost: r.Lost, Late: r.Since.After(begin)}
+	v := coverage{Zone: "UTC", Since: r.Since.UTC(), Durable: c.backend.Counter().Durable(), Silent: append([]string{}, r.Silent...), Lost: r.Lost, Late: r.Since.After(begin)}
 	v.Incomplete = v.Late || v.Lost || len(v.Silent) > 0 || !v.Durable
 	return v
 }
@@ -104,7 +104,7 @@ func (s *subject) row() string {
 // subjectOf returns the tenant that a request names, or else all that the visitor may see, or his first.
 // Whoever is admin of all tenants may also name one that was deleted.
 func (c *Pages) subjectOf(q *web.Call) (s subject, err error) {
-	if c.site.Counter() == nil {
+	if c.backend.Counter() == nil {
 		return s, web.ErrNotFound
 	}
 	asked := strings.TrimSpace(q.URL.Query().Get("tenant"))
@@ -113,7 +113,7 @@ func (c *Pages) subjectOf(q *web.Call) (s subject, err error) {
 	}
 	name := strings.TrimPrefix(asked, policy.TenantOwner) // "tenant:" is the mail without a tenant
 	if q.Who.All || q.Who.Everywhere >= web.Admin {
-		named, _ := c.site.CountTenants()
+		named, _ := c.backend.CountTenants()
 		if s.Any = named > 0; asked != "" {
 			s.Tenant = &name
 		}
@@ -197,7 +197,7 @@ func (c *Pages) showOverview(q *web.Call) (any, error) {
 	if len(days) == 0 {
 		periods = []string{p.Begin.Format(stats.MonthLayout)}
 	}
-	found := c.site.Counter().Read(q.Context(), periods, stats.Selection{Tenant: s.row()})
+	found := c.backend.Counter().Read(q.Context(), periods, stats.Selection{Tenant: s.row()})
 	if err := c.checkSubject(&s, &found); err != nil {
 		return nil, err
 	}
@@ -254,10 +254,10 @@ type modelCounts struct {
 func (c *Pages) countModel(s *subject, n *stats.Counts) *modelCounts {
 	// An undo may be of a report before the period.
 	m := &modelCounts{n[stats.ModelRequests], n[stats.ModelTags], n[stats.ModelWouldTag], max(0, n[stats.ModelHam]-n[stats.ModelHamUndone])}
-	if *m != (modelCounts{}) || s.Tenant == nil && c.site.HasModel() {
+	if *m != (modelCounts{}) || s.Tenant == nil && c.backend.HasModel() {
 		return m
 	}
-	if use := c.site.FindModelUse(s.row()); use != nil && (use.On || len(use.OnFor) > 0) {
+	if use := c.backend.FindModelUse(s.row()); use != nil && (use.On || len(use.OnFor) > 0) {
 		return m
 	}
 	return nil
@@ -312,7 +312,7 @@ func (v *view) SummarySwitch(tenant string) *summarySwitch {
 
 // LastHour returns the counts of Status for the page's tenant, as its staff cannot open that page.
 func (v *view) LastHour(o *Overview) []problem.Count {
-	hour := v.pages.site.LastHour()
+	hour := v.pages.backend.LastHour()
 	if o.Tenant == nil {
 		return hour.List("")
 	}
@@ -321,5 +321,5 @@ func (v *view) LastHour(o *Overview) []problem.Count {
 
 // LacksScanner reports whether a tile is that of malware, at a site without a virus scanner. Its 0 would be a false all-clear.
 func (v *view) LacksScanner(tile stats.Line) bool {
-	return tile.Title == stats.KindTitles[stats.Malware] && !v.pages.site.HasVirusScanner()
+	return tile.Title == stats.KindTitles[stats.Malware] && !v.pages.backend.HasVirusScanner()
 }

@@ -9,19 +9,19 @@ import (
 
 // Pages serves counts.
 type Pages struct {
-	setup  *web.Setup
-	rights *web.Rights
-	gate   *web.Gate
-	site   backend.Site[web.Tenant, web.DNSRecord]
-	Book   web.Records
-	Mail   web.Mail
+	setup   *web.Setup
+	rights  *web.Rights
+	gate    *web.Gate
+	backend backend.Site[web.Tenant, web.DNSRecord]
+	Book    web.Records
+	Mail    web.Mail
 }
 
 // New returns the pages.
 func New(from *web.Core) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate,
-		site: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail,
+		backend: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail,
 	}
 }
 
@@ -53,6 +53,6 @@ type view struct {
 
 func (v *view) listPlaces() []web.Place {
 	return []web.Place{
-		{Rank: 1, Path: overviewPath, Name: "Overview", Also: []string{usagePath}, Least: web.Admin, On: v.pages.site.Counter() != nil},
+		{Rank: 1, Path: overviewPath, Name: "Overview", Also: []string{usagePath}, Least: web.Admin, On: v.pages.backend.Counter() != nil},
 	}
 }

@@ -76,7 +76,7 @@ func (c *Pages) readUsage(q *web.Call, s subject, begin time.Time, from string, 
 	if s.Tenant != nil {
 		rows = stats.Selection{Tenant: *s.Tenant}
 	}
-	found := c.site.Counter().Read(q.Context(), []string{page.Month}, rows)
+	found := c.backend.Counter().Read(q.Context(), []string{page.Month}, rows)
 	if err := c.checkSubject(&s, &found); err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ const (
 
 // FindCustomers returns the customers of those messages that have one, by the id of the message.
 func (c *Pages) FindCustomers(q *web.Call, mail ...*tracking.Outcome) map[string]Customer {
-	desk := c.site.ReportDesk()
+	desk := c.backend.ReportDesk()
 	if desk == nil || desk.FindOrigins == nil {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (c *Pages) IsBrand(address string) bool {
 }
 
 func (c *Pages) listSites() *sites.List {
-	if desk := c.site.ReportDesk(); desk != nil && desk.Sites != nil {
+	if desk := c.backend.ReportDesk(); desk != nil && desk.Sites != nil {
 		return cmp.Or(desk.Sites(), sites.Default())
 	}
 	return sites.Default()

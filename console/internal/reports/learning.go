@@ -70,14 +70,14 @@ func (*learningPage) TooLarge() string { return web.ErrLargeUpload.Text }
 
 func (c *Pages) newLearningPage(p *web.Person) *learningPage {
 	if p.All || p.Everywhere >= web.Admin {
-		named, _ := c.site.CountTenants()
+		named, _ := c.backend.CountTenants()
 		return &learningPage{Any: named > 0}
 	}
 	return &learningPage{Own: slices.DeleteFunc(slices.Sorted(maps.Keys(p.Tenants)), func(name string) bool { return p.Tenants[name] < web.Admin })}
 }
 
 func (c *Pages) showLearning(q *web.Call) (any, error) {
-	if !c.site.Learns() {
+	if !c.backend.Learns() {
 		return nil, errNoLearning
 	}
 	page := c.newLearningPage(q.Who)
@@ -87,7 +87,7 @@ func (c *Pages) showLearning(q *web.Call) (any, error) {
 
 // takeUpload learns from stored mail.
 func (c *Pages) takeUpload(q *web.Call) (any, error) {
-	if !c.site.Learns() {
+	if !c.backend.Learns() {
 		return nil, errNoLearning
 	}
 	ctx, cancel := context.WithTimeout(q.Context(), uploadTime)
@@ -238,7 +238,7 @@ func (u *upload) begin(ctx context.Context) (err error) {
 	if form.Do == "dry_run" {
 		return nil
 	}
-	u.lesson, err = c.site.BeginLesson(u.options)
+	u.lesson, err = c.backend.BeginLesson(u.options)
 	return c.explainLesson(err)
 }
 

@@ -78,7 +78,7 @@ func (c *Pages) RowOf(p *web.Person, r *reported.Record) Row {
 	}
 	row.Does = LimitPromise(row.Does, r)
 	if !r.Ham {
-		row.Hits = c.site.ReportDesk().CountHits(r)
+		row.Hits = c.backend.ReportDesk().CountHits(r)
 	}
 	return row
 }
@@ -105,7 +105,7 @@ func ScopeOf(p *web.Person) reported.Scope {
 
 // MayUndoReport reports whether p sees a report, and all the mail for which it counts.
 func (c *Pages) MayUndoReport(p *web.Person, r *reported.Record) bool {
-	return p.All || r.Role != reported.Operator && (p.SeesAll() || !r.Everywhere) && c.site.ReportDesk().IsIn(ScopeOf(p), r)
+	return p.All || r.Role != reported.Operator && (p.SeesAll() || !r.Everywhere) && c.backend.ReportDesk().IsIn(ScopeOf(p), r)
 }
 
 // A List is one page of reports.
@@ -142,7 +142,7 @@ func (c *Pages) listReports(q *web.Call) (any, error) {
 }
 
 func (c *Pages) reportsBefore(q *web.Call, before *reported.Record) *List {
-	list, desk := &List{Reports: []Row{}, search: q.URL.Query().Get("q")}, c.site.ReportDesk()
+	list, desk := &List{Reports: []Row{}, search: q.URL.Query().Get("q")}, c.backend.ReportDesk()
 	if desk == nil {
 		return list
 	}
@@ -176,7 +176,7 @@ func (c *Pages) reportsBefore(q *web.Call, before *reported.Record) *List {
 
 // listWave returns the reports of r's wave that p sees, the oldest first.
 func (c *Pages) listWave(p *web.Person, r *reported.Record) []*reported.Record {
-	desk, scope := c.site.ReportDesk(), ScopeOf(p)
+	desk, scope := c.backend.ReportDesk(), ScopeOf(p)
 	return slices.DeleteFunc(desk.OfWave(r), func(one *reported.Record) bool { return !desk.IsIn(scope, one) })
 }
 
@@ -187,7 +187,7 @@ func (c *Pages) addWave(row *Row, wave []*reported.Record) {
 	}
 	row.Wave, row.Hits = len(wave), 0
 	for _, r := range wave[max(0, len(wave)-ListLimit):] { // each can cost a request, and hits go to the newest that applies
-		row.Hits += c.site.ReportDesk().CountHits(r)
+		row.Hits += c.backend.ReportDesk().CountHits(r)
 	}
 	var senders []string
 	for _, r := range wave {
@@ -214,7 +214,7 @@ var (
 
 // findReport returns the report that a request names, if the visitor may see it.
 func (c *Pages) findReport(q *web.Call) (*reported.Record, error) {
-	desk := c.site.ReportDesk()
+	desk := c.backend.ReportDesk()
 	if desk == nil {
 		return nil, ErrNoReports
 	}
@@ -244,7 +244,7 @@ func (c *Pages) showOneReport(q *web.Call) (any, error) {
 	if page.OwnSender = page.Sender; !q.JSON {
 		c.addWave(&page.Row, c.listWave(q.Who, r))
 	}
-	page.Crowded = c.site.ReportDesk().IsCrowded != nil && c.site.ReportDesk().IsCrowded()
+	page.Crowded = c.backend.ReportDesk().IsCrowded != nil && c.backend.ReportDesk().IsCrowded()
 	if q.Who.All {
 		page.Appeals = c.ListAppeals(r, "")
 	}
@@ -255,7 +255,7 @@ func (c *Pages) showOneReport(q *web.Call) (any, error) {
 				domain = policy.DomainOf(c.ChooseRecipient(o))
 			}
 		}
-		page.Known = c.site.ReportDesk().IsKnown(domain, r.Sender, 0)
+		page.Known = c.backend.ReportDesk().IsKnown(domain, r.Sender, 0)
 	}
 	return page, nil
 }
@@ -299,7 +299,7 @@ func (c *Pages) undoReport(q *web.Call) (any, error) {
 		return row, nil
 	}
 	told := &web.Note{Head: "Undone", Text: "This report no longer has any effect."}
-	desk, scope := c.site.ReportDesk(), ScopeOf(q.Who)
+	desk, scope := c.backend.ReportDesk(), ScopeOf(q.Who)
 	tags := func(one *reported.Record) bool {
 		return one.Role != reported.User && one.Gentle && (one.Copies || one.TagsCustomer) && desk.IsIn(scope, one)
 	}
@@ -323,7 +323,7 @@ func (c *Pages) UndoReports(q *web.Call, all ...*reported.Record) error {
 			changes = append(changes, audit.Change{Owner: policy.TenantOwner + r.Tenant, Kind: "report", Name: cmp.Or(r.Campaigns...).String(), After: "undone"})
 		}
 	}
-	if err := c.site.ReportDesk().Undo(q.Context(), ids...); err != nil {
+	if err := c.backend.ReportDesk().Undo(q.Context(), ids...); err != nil {
 		return c.explainUnsaved(err)
 	}
 	c.log.Changes(q, changes)
@@ -333,7 +333,7 @@ func (c *Pages) UndoReports(q *web.Call, all ...*reported.Record) error {
 
 // ListOwnReports returns the reports of a mailbox's present holder, and those of the earlier ones that p may see.
 func (c *Pages) ListOwnReports(p *web.Person, mailbox string) (present, former []*reported.Record) {
-	desk := c.site.ReportDesk()
+	desk := c.backend.ReportDesk()
 	if desk == nil {
 		return nil, nil
 	}
@@ -357,7 +357,7 @@ func (c *Pages) ShowCauses(q *web.Call, o *tracking.Outcome) (rows []Row) {
 	p := q.Who
 	for _, r := range c.ListCauses(p, o) {
 		row := Row{Time: r.Time, As: "spam", Role: r.Role.String()}
-		if c.site.ReportDesk().IsIn(ScopeOf(p), r) {
+		if c.backend.ReportDesk().IsIn(ScopeOf(p), r) {
 			if row = c.RowOf(p, r); !q.JSON {
 				c.addWave(&row, c.listWave(p, r))
 			}

@@ -29,7 +29,7 @@ type Reporting struct {
 func (c *Pages) BeginReport(q *web.Call, in Reporting, as, recipient string) (r web.Report, err error) {
 	p, mailbox, domain := q.Who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)), policy.DomainOf(mailaddr.Fold(recipient))
 	r = web.Report{Ham: as == "ham", Undo: in.Undo}
-	if c.site.ReportDesk() != nil {
+	if c.backend.ReportDesk() != nil {
 		r.Submission = &reported.Submission{Gentle: in.Gentle || !q.JSON}
 	}
 	switch s := r.Submission; {
@@ -49,7 +49,7 @@ func (c *Pages) BeginReport(q *web.Call, in Reporting, as, recipient string) (r 
 // MayReport reports whether pages let p report any message.
 func (c *Pages) MayReport(p *web.Person) bool {
 	_, err := c.rights.PermitReport(p, "")
-	return c.setup.TakesReports() && (err == nil || p.Highest() >= web.Helpdesk && c.site.ReportDesk() != nil)
+	return c.setup.TakesReports() && (err == nil || p.Highest() >= web.Helpdesk && c.backend.ReportDesk() != nil)
 }
 
 // ReportMail reports a message of the history. "Not spam" also ends the reports that have tagged it, as far as the
@@ -82,8 +82,8 @@ func (c *Pages) ReportMail(q *web.Call, in Reporting, as string, o *tracking.Out
 		return done, err
 	}
 	if made := done.Record; made != nil && made.Ham && made.Role != reported.User {
-		done.StaysTagged = slices.ContainsFunc(c.site.ReportDesk().OfCustomer(made.Author), func(r *reported.Record) bool {
-			return c.site.ReportDesk().IsIn(ScopeOf(q.Who), r) || slices.Contains(c.ListCauses(q.Who, o), r)
+		done.StaysTagged = slices.ContainsFunc(c.backend.ReportDesk().OfCustomer(made.Author), func(r *reported.Record) bool {
+			return c.backend.ReportDesk().IsIn(ScopeOf(q.Who), r) || slices.Contains(c.ListCauses(q.Who, o), r)
 		})
 	}
 	return done, c.UndoReports(q, ended...)
@@ -102,7 +102,7 @@ func (c *Pages) ChooseRecipient(o *tracking.Outcome) string {
 
 // prepareHam gives a report the campaign that has stopped its message, and returns the reports that it ends.
 func (c *Pages) prepareHam(p *web.Person, r *web.Report, o *tracking.Outcome) (ended []*reported.Record) {
-	desk, s := c.site.ReportDesk(), r.Submission
+	desk, s := c.backend.ReportDesk(), r.Submission
 	if s.Staff == "" {
 		p = &web.Person{Mailbox: r.By}
 	}
@@ -137,7 +137,7 @@ func (c *Pages) mayBeInVault(p *web.Person, o *tracking.Outcome) bool {
 	case tracking.Held:
 		return o.Hold == "" && c.setup.HasVault()
 	case tracking.Delivered, tracking.Marked:
-		return slices.ContainsFunc(o.To, func(to tracking.Recipient) bool { return c.site.KeepsCopies(to.Address) })
+		return slices.ContainsFunc(o.To, func(to tracking.Recipient) bool { return c.backend.KeepsCopies(to.Address) })
 	}
 	return false
 }
@@ -145,7 +145,7 @@ func (c *Pages) mayBeInVault(p *web.Person, o *tracking.Outcome) bool {
 // ListCauses returns the reports on which a message's findings rest, if they are still in force. It leaves out those
 // that other recipients have made only for themselves.
 func (c *Pages) ListCauses(p *web.Person, o *tracking.Outcome) (all []*reported.Record) {
-	desk := c.site.ReportDesk()
+	desk := c.backend.ReportDesk()
 	for i := 0; desk != nil && i < len(o.Findings); i++ {
 		f := &o.Findings[i]
 		for _, r := range desk.ListCauses(f.Rule, f.Detail, o.Tenant) {
@@ -163,7 +163,7 @@ type Offer struct{ Spam, Ham bool }
 
 // MakeOffer returns the offer for a message that has content.
 func (c *Pages) MakeOffer(q *web.Call, o *tracking.Outcome) Offer {
-	desk := c.site.ReportDesk()
+	desk := c.backend.ReportDesk()
 	if desk == nil {
 		return Offer{Spam: true, Ham: true}
 	}

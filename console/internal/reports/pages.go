@@ -10,15 +10,15 @@ import (
 
 // Pages serves reports and learning.
 type Pages struct {
-	setup  *web.Setup
-	rights *web.Rights
-	gate   *web.Gate
-	turns  *web.Turns
-	log    *web.Log
-	Site   web.Site
-	site   backend.Site[web.Tenant, web.DNSRecord]
-	kinds  web.KindLister
-	report web.Reporter
+	setup   *web.Setup
+	rights  *web.Rights
+	gate    *web.Gate
+	turns   *web.Turns
+	log     *web.Log
+	Site    web.Site
+	backend backend.Site[web.Tenant, web.DNSRecord]
+	kinds   web.KindLister
+	report  web.Reporter
 
 	reports chan struct{} // one element for each report that is being read
 	uploads chan struct{} // the same for uploads of stored mail
@@ -28,7 +28,7 @@ type Pages struct {
 func New(from *web.Core) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, turns: from.Turns, log: from.Log,
-		Site: from.Config.Site, site: from.Backend, kinds: from.Kinds,
+		Site: from.Config.Site, backend: from.Backend, kinds: from.Kinds,
 		report:  func(ctx context.Context, r web.Report) (web.Reported, error) { return from.Config.Report(ctx, r) },
 		reports: make(chan struct{}, maxReports), uploads: make(chan struct{}, maxUploads),
 	}
@@ -68,6 +68,6 @@ type view struct {
 func (v *view) listPlaces() []web.Place {
 	return []web.Place{
 		{Rank: web.Messages + 5, Path: web.ReportsPath, Name: "Spam reports", Least: web.User, On: v.pages.setup.TakesReports()},
-		{Rank: web.Filtering + 3, Path: web.LearningPath, Name: "Learning", Least: web.Admin, On: v.pages.site.Learns()},
+		{Rank: web.Filtering + 3, Path: web.LearningPath, Name: "Learning", Least: web.Admin, On: v.pages.backend.Learns()},
 	}
 }

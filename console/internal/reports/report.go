@@ -250,7 +250,7 @@ func (v *view) MayUpload() bool { return v.pages.MayReportFile(v.Call) }
 
 // listRejections returns the rejections in force, if r may end some. Which ones shows only afterwards.
 func (c *Pages) listRejections(r web.Report) []*reported.Record {
-	desk := c.site.ReportDesk()
+	desk := c.backend.ReportDesk()
 	if desk == nil || r.By != "" || !r.Ham && !r.Undo {
 		return nil
 	}
@@ -270,7 +270,7 @@ func (c *Pages) noteRejections(q *web.Call, made *reported.Record, before []*rep
 		add(made, "yes")
 	}
 	for _, r := range before {
-		if now := c.site.ReportDesk().Get(r.ID); r.Rejects() && (now == nil || !now.Rejects()) {
+		if now := c.backend.ReportDesk().Get(r.ID); r.Rejects() && (now == nil || !now.Rejects()) {
 			add(r, backend.RejectionEnded)
 		}
 	}

@@ -56,7 +56,7 @@ const maxDoubts = 20
 func (c *Pages) doubtLinks(owner string, hosts []string) (all []string) {
 	tenant, _ := c.setup.TenantOf(owner)
 	for _, host := range hosts {
-		if doubt := c.site.DoubtLink(tenant, host); doubt != "" && len(all) < maxDoubts {
+		if doubt := c.backend.DoubtLink(tenant, host); doubt != "" && len(all) < maxDoubts {
 			all = append(all, host+": "+doubt)
 		}
 	}

@@ -80,7 +80,7 @@ func (c *Pages) doubtHost(tenant string, link pastedlink.Link) string {
 	if link.Host == "" {
 		return ""
 	}
-	doubt := c.site.DoubtLink(tenant, link.Host)
+	doubt := c.backend.DoubtLink(tenant, link.Host)
 	if doubt == "" && link.IsShared() {
 		return banlist.SharedHost
 	}

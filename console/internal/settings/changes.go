@@ -134,7 +134,7 @@ func (c *Pages) findChanges(p *web.Person, scope string, before time.Time, most 
 
 // sees returns a function that reports whether p may see the changes of an owner. Nil means all.
 func (c *Pages) sees(p *web.Person) func(owner string) bool {
-	if p.All && c.site.Provisions() {
+	if p.All && c.backend.Provisions() {
 		return nil // also those of tenants and domains that were removed
 	}
 	return func(owner string) bool {
@@ -142,7 +142,7 @@ func (c *Pages) sees(p *web.Person) func(owner string) bool {
 		if r == web.Nobody && p.All && web.IsMailbox(owner) { // staff at a foreign domain have second factors
 			return c.rights.PersonAt(owner).Highest() > web.User
 		}
-		return r > web.User || r == web.User && (owner == p.Mailbox || c.site.TenureOf(owner).Lent == 0) // the past of an alias is not his
+		return r > web.User || r == web.User && (owner == p.Mailbox || c.backend.TenureOf(owner).Lent == 0) // the past of an alias is not his
 	}
 }
 

@@ -32,7 +32,7 @@ func (c *Pages) changeDomains(owner string, raw json.RawMessage) (all []settings
 	name := strings.TrimPrefix(owner, policy.TenantOwner)
 	t, exists := c.setup.Resolver.Tenant(name)
 	if exists {
-		had = c.site.DomainsOf(name)
+		had = c.backend.DomainsOf(name)
 	}
 	wanted := map[string]bool{}
 	for _, text := range typed {
@@ -69,12 +69,12 @@ func (v *view) DomainList() *domainList {
 	switch {
 	case web.IsMailbox(page.Owner), group.IsOwner(page.Owner), c.rights.Over(v.Call.Who, page.Owner) < web.Admin:
 		return nil
-	case c.site.TakesDomains("") && c.rights.MaySet(v.Call.Who, policy.Everybody, routing.Domain): // there are no tenants
+	case c.backend.TakesDomains("") && c.rights.MaySet(v.Call.Who, policy.Everybody, routing.Domain): // there are no tenants
 		return &domainList{Domains: c.setup.Tenant("").Domains, MayAdd: true}
 	case page.Owner == policy.Everybody:
 		return nil
 	case !isTenant:
 		return &domainList{Domains: []string{page.Owner}}
 	}
-	return &domainList{name, c.setup.Tenant(name).Domains, page.May["domains"] && (c.site.Provisions() || c.site.TakesDomains(name)), v.Call.Who.All && !c.site.InFile(name)}
+	return &domainList{name, c.setup.Tenant(name).Domains, page.May["domains"] && (c.backend.Provisions() || c.backend.TakesDomains(name)), v.Call.Who.All && !c.backend.InFile(name)}
 }

@@ -69,14 +69,14 @@ func (c *Pages) listLayers(owner string) (all layers) {
 		for _, r := range slices.Concat(c.Book.Of(level, settings.Key), c.Book.Of(level, settings.Spool)) {
 			set.keys[cmp.Or(r.Name, r.Kind)] = r.Value
 		}
-		written := c.site.WrittenRules(level)
+		written := c.backend.WrittenRules(level)
 		file := layer{Values: c.Site.File(level), owner: level, name: set.name, source: fromFile, file: &written.Level}
 		if written.HasDefaultThresholds {
 			file.Thresholds = policy.Thresholds{}
 		}
 		if level == policy.Everybody {
 			set.source = "Set for everybody"
-			file.file.Shadow = c.site.OwnLevel(level).Shadow // the checklist may have ended it
+			file.file.Shadow = c.backend.OwnLevel(level).Shadow // the checklist may have ended it
 		}
 		all = append(all, file, set)
 	}

@@ -86,7 +86,7 @@ func (c *Pages) listAdvancedCards(q *web.Call, page *SettingsPage, from layers) 
 	plain, typed := card{ID: "handling", Title: "Mail handling"}, card{ID: "json", Title: "Further settings, in JSON"}
 	file := &from[len(from)-2]
 	if q.Who.All { // nobody else has a field for them
-		file.keys = encodeKeys(c.site.WrittenKeys(page.Owner))
+		file.keys = encodeKeys(c.backend.WrittenKeys(page.Owner))
 	}
 	for _, key := range provision.Keys {
 		f := from.traceKey(key.Name)
@@ -129,7 +129,7 @@ var maskedSecret = regexp.MustCompile(`\[redacted\]|xxxxx@|=xxxxx`)
 // filledKey returns the value of a key for what its field has.
 func (c *Pages) filledKey(owner, name, text string) (any, error) {
 	_, part, _ := ruleset.ParseRuleKey(name)
-	switch delay := c.site.OwnLevel(owner).Greylist.Delay; {
+	switch delay := c.backend.OwnLevel(owner).Greylist.Delay; {
 	case text == "":
 		return nil, nil
 	case maskedSecret.MatchString(text):

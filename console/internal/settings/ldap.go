@@ -26,7 +26,7 @@ func (c *Pages) recipientsAt(owner string) (set, file string) {
 	for _, r := range c.Book.Of(owner, settings.Recipients) {
 		set = r.Value
 	}
-	if c.site.FileRecipients(strings.TrimPrefix(owner, policy.TenantOwner)) == mailboxes.Listed {
+	if c.backend.FileRecipients(strings.TrimPrefix(owner, policy.TenantOwner)) == mailboxes.Listed {
 		file = mailboxes.Listed
 	}
 	return set, file

@@ -181,7 +181,7 @@ func (c *Pages) listBlocksBelow(p *web.Person, owner string) (all []entryBelow) 
 	}
 	tenants := slices.Values([]web.Tenant{c.setup.Tenant(name)})
 	if owner == policy.Everybody {
-		tenants = c.site.EachTenant
+		tenants = c.backend.EachTenant
 	}
 	for t := range tenants {
 		for _, below := range append([]string{policy.TenantOwner + t.Name}, t.Domains...) {

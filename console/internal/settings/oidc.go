@@ -14,18 +14,18 @@ import (
 // addIssuer adds oidc to a tenant's settings. Only operators see it, and nobody its secret.
 func (c *Pages) addIssuer(page *SettingsPage, p *web.Person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	if !is || !p.All || c.site.Issuers() == nil {
+	if !is || !p.All || c.backend.Issuers() == nil {
 		return
 	}
 	show := func(s oidc.Source) json.RawMessage {
 		s.ClientSecret = ""
 		return json.RawMessage(s.Text())
 	}
-	if s, ok := c.site.Issuers().File()[tenant]; ok {
+	if s, ok := c.backend.Issuers().File()[tenant]; ok {
 		page.File.OIDC = show(s)
 	}
-	if s, ok := c.site.Issuers().Source(tenant); ok {
-		if page.Now.OIDC = show(s); c.site.Issuers().Saved(tenant) != "" {
+	if s, ok := c.backend.Issuers().Source(tenant); ok {
+		if page.Now.OIDC = show(s); c.backend.Issuers().Saved(tenant) != "" {
 			page.Set.OIDC = page.Now.OIDC
 		}
 	}
@@ -37,14 +37,14 @@ func (c *Pages) changeOIDC(owner string, raw json.RawMessage) ([]settings.Change
 	refuse := func(e oidc.SettingError) error {
 		return web.BadInput(strings.TrimSuffix("oidc."+e.Key, "."), tracking.Sentence(e.Problem))
 	}
-	if c.site.Issuers() == nil {
+	if c.backend.Issuers() == nil {
 		return nil, web.BadInput("oidc", noSetting)
 	}
 	s, wrong := oidc.Parse(string(raw))
 	if wrong != nil {
 		return nil, refuse(*wrong)
 	}
-	old, _ := oidc.Parse(c.site.Issuers().Saved(strings.TrimPrefix(owner, policy.TenantOwner)))
+	old, _ := oidc.Parse(c.backend.Issuers().Saved(strings.TrimPrefix(owner, policy.TenantOwner)))
 	if s.ClientSecret == "" && s.Issuer == old.Issuer && s.ClientID == old.ClientID {
 		s.ClientSecret = old.ClientSecret
 	}

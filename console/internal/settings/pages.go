@@ -17,7 +17,7 @@ type Pages struct {
 	sessions    *web.Sessions
 	log         *web.Log
 	Site        web.Site
-	site        backend.Site[web.Tenant, web.DNSRecord]
+	backend     backend.Site[web.Tenant, web.DNSRecord]
 	quarantines backend.Holder
 	Book        web.Records
 	Mail        web.Mail
@@ -29,7 +29,7 @@ type Pages struct {
 func New(from *web.Core, reportPages *reports.Pages, held *heldmail.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
-		Site: from.Config.Site, site: from.Backend, quarantines: from.Quarantines, Book: from.Config.Book, Mail: from.Config.Mail, reports: reportPages, held: held,
+		Site: from.Config.Site, backend: from.Backend, quarantines: from.Quarantines, Book: from.Config.Book, Mail: from.Config.Mail, reports: reportPages, held: held,
 	}
 }
 

@@ -28,7 +28,7 @@ func (c *Pages) listPointCards(q *web.Call, page *SettingsPage, from layers) (al
 			from[i-1].file.Rules, from[i-1].source = nil, "Set under Advanced for {1}"
 			_ = json.Unmarshal([]byte(whole), &from[i-1].file.Rules) // checked when it was saved
 		}
-		for name := range c.site.OwnLevel(l.owner).Rules {
+		for name := range c.backend.OwnLevel(l.owner).Rules {
 			changed[name] = true
 		}
 	}
@@ -74,7 +74,7 @@ func (c *Pages) makeRuleCard(name string, from layers) card {
 	}
 	isOff, isShadow, delivers := new(false), false, false
 	for _, l := range from {
-		set := c.site.OwnLevel(l.owner).Rules[name]
+		set := c.backend.OwnLevel(l.owner).Rules[name]
 		isOff, isShadow = cmp.Or(set.Off, isOff), isShadow || set.Shadow
 		if set.Action != nil {
 			delivers = *set.Action == policy.Deliver

@@ -43,7 +43,7 @@ func (c *Pages) offersKey(p *web.Person, owner, name string) bool {
 
 // hasAdvanced reports whether an owner can have all keys, and p may see them.
 func (c *Pages) hasAdvanced(p *web.Person, owner string) bool {
-	_, ok := c.site.Provided()
+	_, ok := c.backend.Provided()
 	return ok && owner != policy.Everybody && c.rights.Over(p, owner) >= web.Admin
 }
 
@@ -131,7 +131,7 @@ func (c *Pages) providedValues(p *web.Person, owner string) map[string]any {
 	if !c.hasAdvanced(p, owner) {
 		return nil
 	}
-	store, _ := c.site.Provided()
+	store, _ := c.backend.Provided()
 	all := map[string]any{}
 	for _, key := range provision.Keys {
 		if value := store.Value(owner, key.Name); value != "" {

@@ -94,14 +94,14 @@ func (c *Pages) rulesOf(p *web.Person, owner string) *rulesPage {
 	page.ShownFiles = showFileTypes(page.Files.FileTypes)
 	page.May[ruleset.FileTypesKey] = c.mayProvide(p, owner, ruleset.FileTypesKey)
 
-	own, rules, names, exceptions := c.site.OwnLevel(owner), map[string]ruleset.Entry{}, map[string]ruleset.Entry{}, map[string]ruleset.Entry{}
+	own, rules, names, exceptions := c.backend.OwnLevel(owner), map[string]ruleset.Entry{}, map[string]ruleset.Entry{}, map[string]ruleset.Entry{}
 	for _, r := range own.UserRules {
 		rules[r.Name] = ruleset.Entry{When: r.When, Score: r.Score, Action: r.Action, Route: r.Route, Text: r.Text}
 	}
 	for _, n := range own.ProtectedNames {
 		names[n.Name] = ruleset.Entry{Addresses: slices.Concat(names[n.Name].Addresses, n.Addresses)}
 	}
-	for sender, lifted := range c.site.WrittenRules(owner).Exceptions {
+	for sender, lifted := range c.backend.WrittenRules(owner).Exceptions {
 		exceptions[sender] = ruleset.Entry{Rules: lifted}
 	}
 	page.Rules = c.listRows(p, owner, ruleset.Rule, rules)
@@ -127,7 +127,7 @@ func (c *Pages) listRows(p *web.Person, owner, kind string, others map[string]ru
 func (c *Pages) findFileTypes(owner string) fileForm {
 	f := fileForm{FileTypes: ruleset.FileTypes{Default: true}, Source: "Default"}
 	for _, level := range c.setup.Levels(owner) {
-		if written := c.site.WrittenRules(level).FileTypes; written != nil && (level != policy.Everybody || !reflect.DeepEqual(*written, f.FileTypes)) {
+		if written := c.backend.WrittenRules(level).FileTypes; written != nil && (level != policy.Everybody || !reflect.DeepEqual(*written, f.FileTypes)) {
 			f = fileForm{FileTypes: *written, Source: fromFile}
 		}
 		for _, r := range c.Book.Of(level, settings.Key) {
@@ -267,7 +267,7 @@ func (v *view) GroupMenu() []web.MenuItem {
 	page := v.Data.(*rulesPage)
 	tenant, _ := v.pages.setup.TenantOf(page.Owner)
 	menu := []web.MenuItem{{Words: "Any of " + v.OwnerName(page.Owner)}}
-	for _, name := range v.pages.site.GroupNames(tenant) {
+	for _, name := range v.pages.backend.GroupNames(tenant) {
 		menu = append(menu, web.MenuItem{Value: group.Owner(tenant, name), Words: "A member of the group " + name})
 	}
 	if page.Owner == policy.Everybody {

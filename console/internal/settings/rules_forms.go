@@ -249,7 +249,7 @@ func (f ruleForm) entry() (e ruleset.Entry, err error) {
 
 // doubtRule returns the warnings that the configuration file would give for a rule, such as a misspelt finding.
 func (c *Pages) doubtRule(name string, e ruleset.Entry) []string {
-	store, _ := c.site.Provided()
+	store, _ := c.backend.Provided()
 	if store.Book == nil {
 		return nil
 	}

@@ -189,7 +189,7 @@ func (c *Pages) listServerCards(_ *web.Call, page *SettingsPage, from layers) []
 	// People's servers come before all of the file's, and everybody's are only for domains without a tenant.
 	tenant, _ := c.setup.TenantOf(page.Owner)
 	routing := slices.DeleteFunc(slices.Clone(from), func(l layer) bool { return l.file != nil || tenant != "" && l.owner == policy.Everybody })
-	routes := c.site.WrittenRoutes(page.Owner)
+	routes := c.backend.WrittenRoutes(page.Owner)
 	servers, tls := describeRoutes(routes)
 	if len(routes) == 0 {
 		servers.Value = strings.Join(page.Now.Servers, "\n")
@@ -266,7 +266,7 @@ func (c *Pages) listStaffCards(_ *web.Call, page *SettingsPage, _ layers) []card
 		return own[1:].trace(field{Name: name, Label: language.Capitalise(name), Hint: hint, Kind: "lines"}, func(layer) string { return strings.Join(set, "\n") })
 	}
 	hint := "One address on each line."
-	if named, _ := c.site.CountTenants(); named > 0 && page.Owner == policy.Everybody {
+	if named, _ := c.backend.CountTenants(); named > 0 && page.Owner == policy.Everybody {
 		hint = "Staff whom you add here see no tenant, only the domains that have none. Add a tenant’s staff in its own Settings, and staff for all tenants in the configuration file. " + hint
 	}
 	return []card{

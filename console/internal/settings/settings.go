@@ -358,18 +358,18 @@ func FieldOf(change settings.Change) string {
 // addSecondFactor adds second_factor to a tenant's settings, if there is a store.
 func (c *Pages) addSecondFactor(page *SettingsPage, p *web.Person) {
 	tenant, is := strings.CutPrefix(page.Owner, policy.TenantOwner)
-	if !is || c.site.Factors() == nil {
+	if !is || c.backend.Factors() == nil {
 		page.May[factor.Setting] = false
 		return
 	}
 	page.Now.SecondFactor = factor.Optional
-	if c.site.RequiresFactor(tenant) {
+	if c.backend.RequiresFactor(tenant) {
 		page.Now.SecondFactor = factor.Required
 	}
-	if c.site.FileRequiresFactor(tenant) {
+	if c.backend.FileRequiresFactor(tenant) {
 		page.File.SecondFactor = factor.Required
 	}
-	if page.File.SecondFactor != "" || tenant != "" && c.site.RequiresFactor("") || tenant == "" && !p.All {
+	if page.File.SecondFactor != "" || tenant != "" && c.backend.RequiresFactor("") || tenant == "" && !p.All {
 		page.May[factor.Setting] = false
 	}
 }
@@ -380,7 +380,7 @@ func (c *Pages) addModelUse(page *SettingsPage, p *web.Person) {
 	if !is || c.rights.Over(p, page.Owner) < web.Admin {
 		return
 	}
-	if page.LLM = c.site.FindModelUse(tenant); page.LLM != nil && !p.All {
+	if page.LLM = c.backend.FindModelUse(tenant); page.LLM != nil && !p.All {
 		page.LLM.Server = ""
 	}
 }

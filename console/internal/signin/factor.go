@@ -67,7 +67,7 @@ func (c *Pages) fillFactorPage(q *web.Call, page *factorPage) error {
 	page.CodeAction = web.PathOnWayTo(web.FactorPath, wantedBy(q))
 	page.Own, page.LacksCode, page.Staff = c.findFactorState(q), q.Who.LacksCode, c.listStaffFactors(q.Who)
 	if page.LacksLink = q.Who.LacksLink; page.Own != nil && page.Own.Enrolled() && !page.LacksCode {
-		page.Left, page.WrongCodes = c.site.Factors().Count(page.Own.authenticator)
+		page.Left, page.WrongCodes = c.backend.Factors().Count(page.Own.authenticator)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (c *Pages) changeFactor(q *web.Call) (any, error) {
 		return nil, err
 	}
 	do, page := q.Form("do"), new(factorPage)
-	if do != "code" && c.site.Factors().CatchUp(q.Context()) != nil { // another pod may have saved one, or the setting
+	if do != "code" && c.backend.Factors().CatchUp(q.Context()) != nil { // another pod may have saved one, or the setting
 		return nil, web.ErrUnchecked
 	}
 	switch own := c.findFactorState(q); {
@@ -121,7 +121,7 @@ func (c *Pages) answerFactor(q *web.Call, page *factorPage, failed error) (any, 
 
 // takeCode gives the session its roles for a right code. For a recovery code it returns advice.
 func (c *Pages) takeCode(q *web.Call) (*web.Note, error) {
-	id, isRecovery, err := c.site.Factors().Verify(q.Context(), q.Who.Mailbox, q.Form("code"), c.setup.Now())
+	id, isRecovery, err := c.backend.Factors().Verify(q.Context(), q.Who.Mailbox, q.Form("code"), c.setup.Now())
 	if err != nil {
 		c.log.NoSignIn(q.RemoteAddr, q.Who.Mailbox, web.ByCode, true)
 		return nil, explainCode(err)
@@ -231,7 +231,7 @@ func (c *Pages) findFactorState(q *web.Call) *factorState {
 		return nil
 	}
 	s := &factorState{binding: c.bindFactor(whole), Required: c.rights.RequiresFactorOf(whole)}
-	s.authenticator, _ = c.site.Factors().Find(session.Mailbox)
+	s.authenticator, _ = c.backend.Factors().Find(session.Mailbox)
 	s.Proven = c.rights.HasProven(session, s.authenticator)
 	s.recent = s.Proven && c.setup.Now().Sub(time.Unix(session.CodeAt, 0)) < RecentCode
 	var link enrolment
@@ -239,7 +239,7 @@ func (c *Pages) findFactorState(q *web.Call) *factorState {
 	s.permitted = session.WayIn() == web.ByHost || hasLink
 	s.lacks = whole.Clone().DropRoles(func(tenant string) bool {
 		isPermitted := s.permitted && (!hasLink || link.Only == nil || slices.Contains(link.Only, tenant))
-		return c.site.RequiresFactor(tenant) && !isPermitted && (!s.recent || c.rights.IsAmong(tenant, s.authenticator.Lacks))
+		return c.backend.RequiresFactor(tenant) && !isPermitted && (!s.recent || c.rights.IsAmong(tenant, s.authenticator.Lacks))
 	})
 	if home, ok := c.rights.FindHome(whole); ok {
 		s.keepers = []string{home}
@@ -255,7 +255,7 @@ func (c *Pages) findFactorState(q *web.Call) *factorState {
 // bindFactor returns a text that changes with the holder of p's mailbox, his roles, his second factor and each sign-out.
 // A link or a form that has it works once, and not for more rights than its maker has seen.
 func (c *Pages) bindFactor(p *web.Person) string {
-	_, changed := c.site.Factors().Find(p.Mailbox)
+	_, changed := c.backend.Factors().Find(p.Mailbox)
 	sum := c.sessions.Keys().Hash(enrolLinkPurpose, fmt.Sprintln(c.sessions.StampMailbox(p.Mailbox), c.setup.MarkOf(p.Mailbox, ""), changed, p.All, p.Everywhere, p.Tenants))
 	return fmt.Sprintf("%x", sum[:16])
 }

@@ -47,7 +47,7 @@ func (c *Pages) listStaffFactors(p *web.Person) *staffFactors {
 	for _, address := range addresses[:min(len(addresses), maxListedStaff)] {
 		mailbox, _ := known.Mailbox(address)
 		if other := known.PersonAt(mailbox); !seen[mailbox] && other.Highest() > web.User && known.LooksAfterFactor(p, other) {
-			a, _ := c.site.Factors().Find(mailbox)
+			a, _ := c.backend.Factors().Find(mailbox)
 			list.People = append(list.People, staffFactor{mailbox, other.Highest().String(), a != nil, known.RequiresFactorOf(other)})
 		}
 		seen[mailbox] = true

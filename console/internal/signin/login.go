@@ -216,7 +216,7 @@ func (c *Pages) deliverLink(address, wanted string, l *language.Language) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
 	_, ours := c.setup.TenantOf(address)
-	if !ours && !c.site.RelaysTo(policy.DomainOf(address)) {
+	if !ours && !c.backend.RelaysTo(policy.DomainOf(address)) {
 		c.log.Logger().Warn(`no sign-in link for an operator, admin or helpdesk, as no route takes his mail; "sluice console" prints one`, "domain", policy.DomainOf(address))
 		return false
 	}
@@ -314,5 +314,5 @@ func (c *Pages) makeSignInLink(q *web.Call) (any, error) {
 func (c *Pages) isJoined(text string) bool {
 	address, _ := mailaddr.Normal(text) // the caller has checked it
 	m, _ := policy.ParseMailbox(address)
-	return c.site.Adviser().Policy.IsJoined(m)
+	return c.backend.Adviser().Policy.IsJoined(m)
 }

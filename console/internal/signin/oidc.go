@@ -50,14 +50,14 @@ var issuerFailures = map[oidc.Reason]*web.Failure{
 
 // loginForm returns the page that asks for an address.
 func (c *Pages) loginForm(q *web.Call, typed string, wrong *web.Failure) loginPage {
-	page := loginPage{Address: typed, Wrong: wrong, Action: web.LoginPath(wantedBy(q)), SignOn: c.site.Issuers().Any()}
+	page := loginPage{Address: typed, Wrong: wrong, Action: web.LoginPath(wantedBy(q)), SignOn: c.backend.Issuers().Any()}
 	if typed == "" && wrong == nil {
 		page.Named = web.MailboxOfPage(wantedBy(q))
 	}
 	if page.SignOn {
 		address, err := mailaddr.Normal(typed)
-		tenants, _ := c.site.CountTenants()
-		page.NoMail = err == nil && c.rights.BarsMailTo(address) || typed == "" && tenants == 0 && c.site.Issuers().Required("").CoversUsers()
+		tenants, _ := c.backend.CountTenants()
+		page.NoMail = err == nil && c.rights.BarsMailTo(address) || typed == "" && tenants == 0 && c.backend.Issuers().Required("").CoversUsers()
 		c.sessions.AllowIssuers(q)
 	}
 	return page
@@ -75,11 +75,11 @@ func (c *Pages) beginSignOn(q *web.Call, typed string) (any, error) {
 		return nil, nil
 	}
 	s := signOn{Vouching: c.sessions.VouchedBy(tenant, source, web.SignInLife), Typed: address, Wanted: wantedBy(q)}
-	back, err := c.site.Issuers().ChoosePath(q.Context(), tenant, source)
+	back, err := c.backend.Issuers().ChoosePath(q.Context(), tenant, source)
 	if err != nil {
 		return c.refuseSignOn(q, &s, "", err)
 	}
-	attempt, onward, err := c.site.Issuers().Issuer(tenant, source).Begin(q.Context(), c.sessions.URL()+back, address)
+	attempt, onward, err := c.backend.Issuers().Issuer(tenant, source).Begin(q.Context(), c.sessions.URL()+back, address)
 	if err != nil {
 		return c.refuseSignOn(q, &s, "", err)
 	}
@@ -111,10 +111,10 @@ func (c *Pages) finishSignOn(q *web.Call) (any, error) {
 	case !found || !stands:
 		return c.refuseSignOn(q, &s, "", errors.New("the attempt is too old, its identity provider was changed, or the browser has not sent its cookie"))
 	}
-	if err := c.site.Issuers().CheckPath(s.Tenant, source, s.Back, oidc.PathOf(q.PathValue("tenant")), query); err != nil {
+	if err := c.backend.Issuers().CheckPath(s.Tenant, source, s.Back, oidc.PathOf(q.PathValue("tenant")), query); err != nil {
 		return c.refuseAnswer(q, &s, "", err)
 	}
-	account, err := c.site.Issuers().Issuer(s.Tenant, source).Finish(q.Context(), c.sessions.URL()+s.Back, s.Attempt, query)
+	account, err := c.backend.Issuers().Issuer(s.Tenant, source).Finish(q.Context(), c.sessions.URL()+s.Back, s.Attempt, query)
 	if err != nil {
 		return c.refuseAnswer(q, &s, "", err)
 	}
@@ -125,12 +125,12 @@ func (c *Pages) finishSignOn(q *web.Call) (any, error) {
 	// A leaver's account may live on at the issuer, so she is asked what a link by mail asks. Staff for all tenants are
 	// not, or whoever keeps a list could lock them out.
 	who := c.rights.VouchedPerson(s.Tenant, mailbox)
-	if c.site.TenureOf(mailbox).IsRemoved && !who.SeesAll() && !c.Site.Takes(q.Context(), mailbox) {
+	if c.backend.TenureOf(mailbox).IsRemoved && !who.SeesAll() && !c.Site.Takes(q.Context(), mailbox) {
 		return c.refuseAnswer(q, &s, account.Address, errors.New("the mailbox was removed from the list, and gets no mail"))
 	}
 	c.sessions.SetSealed(q, "session", web.VouchedPurpose, web.VouchedSession{
 		Vouching: c.sessions.VouchedBy(s.Tenant, source, web.SessionLife),
-		Mailbox:  mailbox, Mark: c.setup.MarkOf(mailbox, ""), SignOut: new(c.site.LastSignOut(mailbox)),
+		Mailbox:  mailbox, Mark: c.setup.MarkOf(mailbox, ""), SignOut: new(c.backend.LastSignOut(mailbox)),
 	}, web.SessionLife)
 	c.log.SignIn(q, who, web.ByIssuer)
 	return web.Redirect(cmp.Or(s.Wanted, "/")), nil
@@ -146,7 +146,7 @@ func (c *Pages) refuseAnswer(q *web.Call, s *signOn, account string, err error) 
 // refuseSignOn logs why nobody was signed in, and returns the page that says so and offers a link by mail.
 // account is the address that the issuer has named, if that is what was refused.
 func (c *Pages) refuseSignOn(q *web.Call, s *signOn, account string, err error) (any, error) {
-	if c.site.Issuers().MayLog(s.Tenant, s.Issuer) {
+	if c.backend.Issuers().MayLog(s.Tenant, s.Issuer) {
 		c.log.Logger().Warn("single sign-on failed", "tenant", s.Tenant, "issuer", s.Issuer, "reason", err.Error())
 	}
 	f := errOldAttempt

@@ -16,7 +16,7 @@ type Pages struct {
 	sessions *web.Sessions
 	log      *web.Log
 	Site     web.Site
-	site     backend.Site[web.Tenant, web.DNSRecord]
+	backend  backend.Site[web.Tenant, web.DNSRecord]
 	deliver  func(ctx context.Context, to string, message []byte) bool
 
 	links *links
@@ -26,7 +26,7 @@ type Pages struct {
 func New(from *web.Core) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
-		Site: from.Config.Site, site: from.Backend,
+		Site: from.Config.Site, backend: from.Backend,
 		deliver: func(ctx context.Context, to string, message []byte) bool {
 			return from.Config.Deliver(ctx, to, message)
 		},

@@ -62,7 +62,7 @@ func (c *Pages) findPerson(typed string) (string, error) {
 		return from == to || slices.Contains(c.setup.Resolver.AliasesThrough(to), from)
 	}
 	for _, hop := range all {
-		if c.site.TenureOf(hop).Lent != 0 && leads(address, hop) && leads(hop, person) {
+		if c.backend.TenureOf(hop).Lent != 0 && leads(address, hop) && leads(hop, person) {
 			person = hop
 		}
 	}
@@ -85,7 +85,7 @@ func (c *Pages) describeDoubt(typed, ended string) string {
 // isUnknown reports whether an address has no role, and is foreign or has never been in its tenant's list. Without a
 // list, any address of the tenant may exist.
 func (c *Pages) isUnknown(address string) bool {
-	if c.rights.PersonAt(address).Highest() > web.User || c.site.TenureOf(address).IsRemoved {
+	if c.rights.PersonAt(address).Highest() > web.User || c.backend.TenureOf(address).IsRemoved {
 		return false
 	}
 	tenant, ours := c.setup.TenantOf(address)

@@ -70,9 +70,9 @@ func (l *Checklist) Left() (n int) {
 func (c *Pages) showsChecklist() bool {
 	marks := c.readMarks()
 	switch {
-	case c.site.Incomplete(), marks[allSteps] == stepSkipped:
+	case c.backend.Incomplete(), marks[allSteps] == stepSkipped:
 		return false
-	case slices.Contains(c.site.Installation().ShadowInForce, "shadow"):
+	case slices.Contains(c.backend.Installation().ShadowInForce, "shadow"):
 		return true
 	}
 	return marks[allSteps] == "" && len(marks)+len(c.Book.Of(policy.Everybody, backend.ProtectionKind)) > 0
@@ -116,7 +116,7 @@ func (c *Pages) answerChecklist(q *web.Call, saved *web.Note, err error) (any, e
 }
 
 func (c *Pages) makeChecklist(q *web.Call, status web.Status) *Checklist {
-	now, marks := c.site.Installation(), c.readMarks()
+	now, marks := c.backend.Installation(), c.readMarks()
 	domains, more := c.listTestedDomains()
 	found := c.probes.read(c, domains, q.Method != http.MethodGet)
 	l := &Checklist{Tested: found.ended, Shadow: append([]string{}, now.ShadowInForce...), Mailbox: cmp.Or(q.Form("to"), c.chooseMailbox(q.Who, domains))}
@@ -159,7 +159,7 @@ func (c *Pages) makeChecklist(q *web.Call, status web.Status) *Checklist {
 const maxTestedDomains = 5
 
 func (c *Pages) listTestedDomains() (domains []string, more bool) {
-	for t := range c.site.EachTenant {
+	for t := range c.backend.EachTenant {
 		if domains = append(domains, t.Domains...); len(domains) > maxTestedDomains {
 			return domains[:maxTestedDomains], true
 		}
@@ -286,9 +286,9 @@ func (c *Pages) workChecklist(q *web.Call) (any, error) {
 			return web.Redirect(web.ChecklistPath), nil
 		}
 	case "virus":
-		saved, err = &web.Note{Head: "The test virus would be rejected"}, c.tryMailbox(q, "mail", in.To, c.site.ScanTestVirus)
+		saved, err = &web.Note{Head: "The test virus would be rejected"}, c.tryMailbox(q, "mail", in.To, c.backend.ScanTestVirus)
 	case "digest":
-		saved, err = &web.Note{Head: "The digest is sent"}, c.tryMailbox(q, "digest", in.To, c.site.SendSampleDigest)
+		saved, err = &web.Note{Head: "The digest is sent"}, c.tryMailbox(q, "digest", in.To, c.backend.SendSampleDigest)
 	case "backup":
 		err = c.mark(q, "backup", stepDone)
 	case "skip", "reopen":
@@ -336,7 +336,7 @@ func (c *Pages) switchProtection(q *web.Call) (any, error) {
 		return nil, err
 	}
 	change := settings.Change{Owner: policy.Everybody, Kind: backend.ProtectionKind}
-	saved, inFile := &web.Note{Head: "Shadow mode is back"}, c.site.Installation().ShadowInFile
+	saved, inFile := &web.Note{Head: "Shadow mode is back"}, c.backend.Installation().ShadowInFile
 	switch {
 	case in.On == nil:
 		return nil, web.BadInput("on", "This must be true or false.")

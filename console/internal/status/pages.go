@@ -14,7 +14,7 @@ type Pages struct {
 	gate        *web.Gate
 	log         *web.Log
 	Site        web.Site
-	site        backend.Site[web.Tenant, web.DNSRecord]
+	backend     backend.Site[web.Tenant, web.DNSRecord]
 	Book        web.Records
 	Mail        web.Mail
 	suspensions func() web.Suspensions
@@ -26,7 +26,7 @@ type Pages struct {
 func New(from *web.Core) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
-		Site: from.Config.Site, site: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail,
+		Site: from.Config.Site, backend: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail,
 		suspensions: func() web.Suspensions { return from.Config.Suspensions },
 		probes:      new(probes),
 	}

@@ -103,10 +103,10 @@ func (c *Pages) runProbes(ctx context.Context, domains []string) (r probeResults
 	records := make([][]backend.Check, len(domains))
 	r.servers = make([]backend.Check, len(domains))
 	for i, domain := range domains {
-		all.Go(func() { r.servers[i] = c.site.TestRecipients(ctx, domain) })
+		all.Go(func() { r.servers[i] = c.backend.TestRecipients(ctx, domain) })
 		all.Go(func() { records[i] = c.testRecords(ctx, domain) })
 	}
-	all.Go(func() { r.scanners = c.site.TestScanners(ctx) })
+	all.Go(func() { r.scanners = c.backend.TestScanners(ctx) })
 	all.Go(func() { r.arrival = []backend.Check{c.findArrival(ctx)} })
 	all.Go(func() { r.seen = c.readShadow(ctx) })
 	all.Wait()
@@ -118,7 +118,7 @@ func (c *Pages) testRecords(ctx context.Context, domain string) (all []backend.C
 	tenant, _ := c.Site.TenantOf(domain)
 	var found []string
 	tested := map[string]bool{}
-	for _, r := range c.site.CheckRecords(ctx, tenant, domain) {
+	for _, r := range c.backend.CheckRecords(ctx, tenant, domain) {
 		tested[r.Purpose] = true
 		if backend.IsSettled(r.Purpose, r.State, r.Note) {
 			found = append(found, r.Purpose)
@@ -154,8 +154,8 @@ func (c *Pages) findArrival(ctx context.Context) backend.Check {
 }
 
 func (c *Pages) readShadow(ctx context.Context) *shadowSeen {
-	s := &shadowSeen{Sends: c.site.Installation().Sends}
-	if counter := c.site.Counter(); counter != nil {
+	s := &shadowSeen{Sends: c.backend.Installation().Sends}
+	if counter := c.backend.Counter(); counter != nil {
 		var days []string
 		for i := range overview.DefaultDays {
 			days = append(days, stats.DayOf(c.setup.Now().UTC().AddDate(0, 0, i+1-overview.DefaultDays)))

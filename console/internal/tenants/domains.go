@@ -49,7 +49,7 @@ func (c *Pages) domainOf(q *web.Call) (*domainPage, error) {
 	case page.Active && c.rights.Over(q.Who, domain) >= web.Admin:
 		page.MayRemove = mayChange && slices.Contains(c.listAdded(page.Tenant), domain)
 		page.Alias = c.findAliasing(q.Who, page.Tenant, domain)
-	case page.Active, page.Tenant == "" && !c.site.TakesDomains(""), c.rights.Over(q.Who, owner) == web.Nobody:
+	case page.Active, page.Tenant == "" && !c.backend.TakesDomains(""), c.rights.Over(q.Who, owner) == web.Nobody:
 		return nil, web.ErrNotFound
 	case !mayChange:
 		return nil, web.ErrForbidden
@@ -68,9 +68,9 @@ func (p *domainPage) change() settings.Change {
 // listAdded returns the domains that were added to a tenant, or without one.
 func (c *Pages) listAdded(tenant string) []string {
 	if tenant == "" {
-		return slices.DeleteFunc(c.setup.Names(policy.Everybody, routing.Domain), c.site.FileNames)
+		return slices.DeleteFunc(c.setup.Names(policy.Everybody, routing.Domain), c.backend.FileNames)
 	}
-	return c.site.DomainsOf(tenant)
+	return c.backend.DomainsOf(tenant)
 }
 
 func (c *Pages) showDomain(q *web.Call) (any, error) {
@@ -96,7 +96,7 @@ func (c *Pages) addRecords(q *web.Call, page *domainPage) {
 		}
 		page.Records = append(page.Records, r)
 	}
-	for _, r := range c.site.CheckRecords(q.Context(), page.Tenant, page.Domain) {
+	for _, r := range c.backend.CheckRecords(q.Context(), page.Tenant, page.Domain) {
 		if r.Purpose == "MTA-STS" || r.Purpose == "TLSA" || r.Purpose == "STARTTLS" {
 			page.TLS = append(page.TLS, r)
 		} else {

@@ -34,7 +34,7 @@ func stateOfDirectory(o directory.Outcome) *directoryState {
 
 // lastReading returns nil for a tenant without a directory.
 func (c *Pages) lastReading(tenant string) *directoryState {
-	if o, has := c.site.LastReading(tenant); has {
+	if o, has := c.backend.LastReading(tenant); has {
 		return stateOfDirectory(o)
 	}
 	return nil
@@ -63,7 +63,7 @@ func (c *Pages) syncMailboxes(q *web.Call) (any, error) {
 func (c *Pages) readDirectory(q *web.Call, tenant string, force bool) (*directoryState, error) {
 	_, _ = io.Copy(io.Discard, q.Body) // or the time limit for reading it would end the request
 	_ = http.NewResponseController(q.Writer).SetWriteDeadline(time.Now().Add(syncWait))
-	switch o, err := c.site.SyncDirectory(q.Context(), tenant, force); {
+	switch o, err := c.backend.SyncDirectory(q.Context(), tenant, force); {
 	case errors.Is(err, directory.ErrNone):
 		return nil, errNoDirectory
 	case err != nil:

@@ -92,7 +92,7 @@ func (c *Pages) askRemoval(q *web.Call, list mailboxes.List, owner string) (any,
 		return nil, failureOfPlan(err)
 	}
 	parsed, _ := policy.ParseMailbox(mailbox.Address) // it is canonical
-	isRejected := c.settings.RecipientsOf(owner) == mailboxes.Listed && !routing.MayHaveMoved(c.site.Adviser().Policy, parsed)
+	isRejected := c.settings.RecipientsOf(owner) == mailboxes.Listed && !routing.MayHaveMoved(c.backend.Adviser().Policy, parsed)
 	return &removalPage{
 		Mailbox: mailbox, Owner: owner, Losses: c.findLosses(q, plan),
 		Listed: isRejected, MayPass: c.held.MailFor(q.Who).Administers(address),

@@ -50,7 +50,7 @@ type answerResult struct {
 var errLiftsFactor = &web.Failure{Status: http.StatusForbidden, Text: "This would leave a role without its second factor, so it takes somebody with a higher role."}
 
 func (c *Pages) listQuestions(tenant string) []tenure.Question {
-	return slices.DeleteFunc(c.site.ListQuestions(true), func(q tenure.Question) bool { return q.Tenant != tenant })
+	return slices.DeleteFunc(c.backend.ListQuestions(true), func(q tenure.Question) bool { return q.Tenant != tenant })
 }
 
 func isOpenReturn(q tenure.Question) bool { return q.Answer == "" && q.Earlier == q.Mailbox }
@@ -137,7 +137,7 @@ func (c *Pages) saveAnswers(q *web.Call, tenant string, in answerRequest) (*answ
 		}
 		plan.Answers = append(plan.Answers, a)
 	}
-	plan.Roles = c.site.Roles()
+	plan.Roles = c.backend.Roles()
 	if err := c.gate.SaveEdit(q, []settings.Change{{Owner: policy.TenantOwner + tenant, Kind: tenure.PassedOn}}, &web.ListEdit{Plan: plan}); err != nil {
 		return nil, err
 	}

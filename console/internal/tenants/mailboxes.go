@@ -52,7 +52,7 @@ func (c *Pages) listOf(q *web.Call) (list mailboxes.List, owner string, err erro
 	if !is || c.setup.MailboxIndex() == nil {
 		return list, "", web.ErrNotFound
 	}
-	if c.site.Incomplete() {
+	if c.backend.Incomplete() {
 		return list, "", web.ErrIncomplete
 	}
 	return c.setup.MailboxesOf(tenant), owner, nil
@@ -298,5 +298,5 @@ func (v *view) showsMailboxes() bool {
 // GroupNames returns the groups of an owner's tenant.
 func (v *view) GroupNames(owner string) []string {
 	tenant, _ := v.pages.setup.TenantOf(owner)
-	return v.pages.site.GroupNames(tenant)
+	return v.pages.backend.GroupNames(tenant)
 }

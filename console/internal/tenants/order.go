@@ -18,13 +18,13 @@ const byName, byTrouble = "name", "trouble"
 var weights = map[string]func(c *Pages, name string, counts *recentCounts) float64{
 	byTrouble: func(c *Pages, name string, _ *recentCounts) float64 {
 		weight := 0
-		for _, p := range c.site.ProblemsOf(name) {
+		for _, p := range c.backend.ProblemsOf(name) {
 			weight = max(weight, 1+p.Severity.Rank())
 		}
-		if weight = max(weight, min(c.site.CountWaiting(name), 1)); weight > 0 {
+		if weight = max(weight, min(c.backend.CountWaiting(name), 1)); weight > 0 {
 			return float64(weight)
 		}
-		if mx := c.stateOfMX(c.setup.Tenant(name).Domains); mx == mxwatch.No || mx == mxwatch.Partly || c.site.LastHour().Tenants[name].IsMostRefused() {
+		if mx := c.stateOfMX(c.setup.Tenant(name).Domains); mx == mxwatch.No || mx == mxwatch.Partly || c.backend.LastHour().Tenants[name].IsMostRefused() {
 			return 0.5
 		}
 		return 0
@@ -41,12 +41,12 @@ var weights = map[string]func(c *Pages, name string, counts *recentCounts) float
 		all, stopped := counts.of(name)
 		return float64(stopped) / float64(max(all, 1))
 	},
-	"waiting": func(c *Pages, name string, _ *recentCounts) float64 { return float64(c.site.CountWaiting(name)) },
+	"waiting": func(c *Pages, name string, _ *recentCounts) float64 { return float64(c.backend.CountWaiting(name)) },
 	"refused": func(c *Pages, name string, _ *recentCounts) float64 {
-		return float64(c.site.LastHour().Tenants[name].Refused)
+		return float64(c.backend.LastHour().Tenants[name].Refused)
 	},
 	"server": func(c *Pages, name string, _ *recentCounts) float64 {
-		return float64(rankServer(c.site.ProblemsOf(name)))
+		return float64(rankServer(c.backend.ProblemsOf(name)))
 	},
 	"mx": func(c *Pages, name string, _ *recentCounts) float64 {
 		return float64(slices.Index([]mxwatch.State{mxwatch.Yes, mxwatch.Unknown, mxwatch.Partly, mxwatch.No}, c.stateOfMX(c.setup.Tenant(name).Domains)))
@@ -61,12 +61,12 @@ type selection struct {
 }
 
 func (c *Pages) selectTenants(query listQuery) (s selection) {
-	if names := c.site.TenantNames(); query.byPrefix || query.text == "" {
+	if names := c.backend.TenantNames(); query.byPrefix || query.text == "" {
 		first, _ := slices.BinarySearch(names, query.text)
 		names = names[first:]
 		s.named = names[:sort.Search(len(names), func(i int) bool { return !strings.HasPrefix(names[i], query.text) })]
 	} else {
-		s.named = c.site.FindTenants(strings.ToLower(query.text), len(names))
+		s.named = c.backend.FindTenants(strings.ToLower(query.text), len(names))
 	}
 	if domain, err := policy.NormalDomain(policy.DomainOf(query.text)); err == nil {
 		name, _ := c.Site.TenantOf(domain)
@@ -142,7 +142,7 @@ type order struct {
 // sortTenants returns the names of a selection in the order that a query asks for. They must not be changed.
 func (c *Pages) sortTenants(s selection, query listQuery, counts *recentCounts) []string {
 	key, now := orderKey{size: len(s.named), text: query.text, holder: s.holder, sort: query.sort, reverse: query.reverse}, c.setup.Now()
-	if all := c.site.TenantNames(); len(all) > 0 {
+	if all := c.backend.TenantNames(); len(all) > 0 {
 		key.first = &all[0]
 	}
 	c.orders.mu.Lock()

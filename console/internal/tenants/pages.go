@@ -17,7 +17,7 @@ type Pages struct {
 	gate     *web.Gate
 	log      *web.Log
 	Site     web.Site
-	site     backend.Site[web.Tenant, web.DNSRecord]
+	backend  backend.Site[web.Tenant, web.DNSRecord]
 	settings *settings.Pages
 	held     *heldmail.Pages
 
@@ -29,7 +29,7 @@ type Pages struct {
 func New(from *web.Core, settingPages *settings.Pages, held *heldmail.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
-		Site: from.Config.Site, site: from.Backend, settings: settingPages, held: held,
+		Site: from.Config.Site, backend: from.Backend, settings: settingPages, held: held,
 	}
 }
 
@@ -89,7 +89,7 @@ func (v *view) OfList(owner string) string {
 	if owner != policy.Everybody {
 		return " at " + v.OwnerName(owner)
 	}
-	if named, _ := v.pages.site.CountTenants(); named > 0 {
+	if named, _ := v.pages.backend.CountTenants(); named > 0 {
 		return " at domains without a tenant"
 	}
 	return ""

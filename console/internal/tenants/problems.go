@@ -19,7 +19,7 @@ func (c *Pages) listProblems(q *web.Call) (any, error) {
 		if _, known := c.setup.Resolver.Tenant(name); !known || c.rights.Over(q.Who, policy.TenantOwner+name) < web.Helpdesk {
 			return nil, web.ErrNoTenant
 		}
-		all, hour = c.site.ProblemsOf(name), new(c.site.LastHour().Tenants[name])
+		all, hour = c.backend.ProblemsOf(name), new(c.backend.LastHour().Tenants[name])
 	}
 	return struct {
 		Problems []problem.Problem `json:"problems"`

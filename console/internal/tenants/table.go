@@ -99,10 +99,10 @@ func (c *Pages) listTenants(q *web.Call) (any, error) {
 
 // findTenants returns a page of the table. Only its order and its counts may be some seconds old.
 func (c *Pages) findTenants(query listQuery) *TenantList {
-	counts := c.counts.read(c.site.Counter(), c.setup.Now)
+	counts := c.counts.read(c.backend.Counter(), c.setup.Now)
 	found := c.selectTenants(query)
 	page := &TenantList{
-		Tenants: []tableRow{}, Total: found.size(), CountedSince: counts.since, Incomplete: counts.incomplete, MayAdd: c.site.Provisions(), query: query,
+		Tenants: []tableRow{}, Total: found.size(), CountedSince: counts.since, Incomplete: counts.incomplete, MayAdd: c.backend.Provisions(), query: query,
 	}
 	var names []string
 	if query.isByName() {
@@ -130,8 +130,8 @@ func (c *Pages) findTenants(query listQuery) *TenantList {
 
 func (c *Pages) describe(t web.Tenant, counts *recentCounts) tableRow {
 	row := tableRow{
-		tenantRow: c.rowOf(t), Mailboxes: c.setup.CountMailboxes(t.Name), Waiting: c.site.CountWaiting(t.Name), MX: c.stateOfMX(t.Domains),
-		Problems: append([]problem.Problem{}, c.site.ProblemsOf(t.Name)...), LastHour: c.site.LastHour().Tenants[t.Name],
+		tenantRow: c.rowOf(t), Mailboxes: c.setup.CountMailboxes(t.Name), Waiting: c.backend.CountWaiting(t.Name), MX: c.stateOfMX(t.Domains),
+		Problems: append([]problem.Problem{}, c.backend.ProblemsOf(t.Name)...), LastHour: c.backend.LastHour().Tenants[t.Name],
 	}
 	row.Mail, row.Stopped = counts.of(t.Name)
 	row.Server = serverStates[rankServer(row.Problems)]
@@ -141,7 +141,7 @@ func (c *Pages) describe(t web.Tenant, counts *recentCounts) tableRow {
 func (c *Pages) stateOfMX(domains []string) mxwatch.State {
 	var all []mxwatch.State
 	for _, domain := range domains {
-		all = append(all, c.site.MXState(domain))
+		all = append(all, c.backend.MXState(domain))
 	}
 	return mxwatch.Join(all...)
 }
@@ -254,5 +254,5 @@ func (v *view) Number(n int64) string { return v.Count(int(n)) }
 
 // DomainToCheck returns the path of the page with the DNS records of the first domain whose MX is in doubt.
 func (v *view) DomainToCheck(domains []string) string {
-	return web.DomainPath(domains[max(0, slices.IndexFunc(domains, func(d string) bool { return v.pages.site.MXState(d) != mxwatch.Yes }))])
+	return web.DomainPath(domains[max(0, slices.IndexFunc(domains, func(d string) bool { return v.pages.backend.MXState(d) != mxwatch.Yes }))])
 }

@@ -34,7 +34,7 @@ type tenantPage struct {
 
 func (c *Pages) rowOf(t web.Tenant) tenantRow {
 	admins := web.Union(t.Admins, c.setup.Names(policy.TenantOwner+t.Name, settings.Admin))
-	return tenantRow{t.Name, append([]string{}, t.Domains...), append([]string{}, admins...), !c.site.InFile(t.Name)}
+	return tenantRow{t.Name, append([]string{}, t.Domains...), append([]string{}, admins...), !c.backend.InFile(t.Name)}
 }
 
 func (c *Pages) showTenant(q *web.Call) (any, error) {
@@ -70,7 +70,7 @@ func (c *Pages) putTenant(q *web.Call) (any, error) {
 // provision saves a tenant with its settings, all or nothing.
 func (c *Pages) provision(q *web.Call, name string, in map[string]json.RawMessage) error {
 	made := settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Tenant, Value: "yes"}
-	if c.site.InFile(name) && name != "" {
+	if c.backend.InFile(name) && name != "" {
 		return web.ErrTenantInFile
 	}
 	if wrong, is := errors.AsType[*settings.Invalid](settings.Validate(made)); is {
@@ -148,7 +148,7 @@ func (c *Pages) deleteTenant(q *web.Call) (any, error) {
 // Deleted returns the note about the tenant that was just deleted, or nil.
 func (v *view) Deleted() *web.Note {
 	name := v.Call.URL.Query().Get("deleted")
-	if _, barred := v.pages.site.Barred(name); !barred {
+	if _, barred := v.pages.backend.Barred(name); !barred {
 		return nil
 	}
 	return &web.Note{Head: name + " is deleted", Text: "Its mail is rejected from now on. The name is barred for 90 days."}
@@ -156,10 +156,10 @@ func (v *view) Deleted() *web.Note {
 
 // showsTenants reports whether the navigation has their page.
 func (v *view) showsTenants() bool {
-	for range v.pages.site.TenantsAfter("") {
+	for range v.pages.backend.TenantsAfter("") {
 		return true
 	}
-	return v.pages.site.Provisions()
+	return v.pages.backend.Provisions()
 }
 
 // TenantField returns a field of the form for a new tenant, with what was typed.

@@ -30,7 +30,7 @@ func NewCore(conf *Config, fieldOf func(settings.Change) string) *Core {
 	n := &needs{conf: conf, lists: as[mailboxBook](conf.Book, plainBook{})}
 	c := &Core{Config: conf, Setup: &Setup{needs: n}}
 	plain := plainSite{c.Setup}
-	n.site, c.Setup.Resolver = adaptSite(conf.Site, plain), as[Resolver](conf.Site, plain)
+	n.backend, c.Setup.Resolver = adaptSite(conf.Site, plain), as[Resolver](conf.Site, plain)
 
 	c.Rights = &Rights{needs: n, Setup: c.Setup}
 	c.Log = &Log{needs: n, setup: c.Setup, rights: c.Rights}
@@ -38,7 +38,7 @@ func NewCore(conf *Config, fieldOf func(settings.Change) string) *Core {
 	c.Sessions = &Sessions{needs: n, setup: c.Setup, rights: c.Rights}
 	c.Turns = &Turns{setup: c.Setup, shares: new(shares)}
 
-	c.Backend, c.Quarantines = n.site, as[backend.Holder](conf.Site, plain)
+	c.Backend, c.Quarantines = n.backend, as[backend.Holder](conf.Site, plain)
 	c.Recent, c.Subjects = as[RecentFinder](conf.Mail, plainMail{conf.Mail}), as[SubjectEraser](conf.Mail, plainMail{conf.Mail})
 	c.Kinds = as[KindLister](conf.Book, plainBook{})
 	return c

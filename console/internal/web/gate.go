@@ -279,7 +279,7 @@ func (l ListChange) String() string {
 // ApplyPlan saves a plan, and returns what it has changed.
 func (c *Gate) ApplyPlan(q *Call, plan *mailboxes.Plan, force bool) (*ListChange, error) {
 	change := settings.Change{Owner: policy.TenantOwner + plan.Tenant, Kind: settings.Mailboxes}
-	plan.Roles = c.site.Roles()
+	plan.Roles = c.backend.Roles()
 	if err := c.SaveEdit(q, []settings.Change{change}, &ListEdit{plan, force}); err != nil {
 		return nil, err
 	}

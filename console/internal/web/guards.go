@@ -108,7 +108,7 @@ func (c *Gate) listRerouted(changes []settings.Change) (owners []string) {
 // WarnOfServers adds to the answer what a test finds with the visitor's rights. Its owners are of one tenant.
 func (c *Gate) WarnOfServers(ctx context.Context, q *Call, test backend.DomainTest) {
 	test.Inside, test.NamesServers = q.Who.All, c.rights.MaySet(q.Who, test.Owners[0], settings.Servers)
-	q.Once.Warnings = append(q.Once.Warnings, c.site.TestDomains(ctx, test)...)
+	q.Once.Warnings = append(q.Once.Warnings, c.backend.TestDomains(ctx, test)...)
 }
 
 // withPlannedTLS returns the context in which an attempt's servers are tested.
@@ -183,10 +183,10 @@ func (c *Gate) checkSecondFactor(a *attempt) error {
 	case a.Owner == policy.Everybody && !a.who.All:
 		return lackOfRights(factor.Setting, "This also applies to operators, so only they can change it.")
 	case a.Value != factor.Required:
-	case c.site.Factors() == nil:
+	case c.backend.Factors() == nil:
 		return Conflict(factor.Setting, "A second factor needs a store.")
 	case session.Mailbox != "" && session.WayIn() != ByHost && (!a.who.All || a.Owner == policy.Everybody):
-		if own, _ := c.site.Factors().Find(session.Mailbox); own == nil {
+		if own, _ := c.backend.Factors().Find(session.Mailbox); own == nil {
 			return Conflict(factor.Setting, "Set up your own second factor first, or this would lock you out.")
 		}
 	}

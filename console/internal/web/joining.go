@@ -69,7 +69,7 @@ func (c *Setup) MainDomain(owner string) string {
 	if _, err := policy.NormalDomain(owner); err != nil {
 		return ""
 	}
-	return c.site.Adviser().Policy.MainDomain(owner)
+	return c.backend.Adviser().Policy.MainDomain(owner)
 }
 
 // isOthers reports whether an address belongs to another tenant than an owner. Operators speak for all at the top level.

@@ -103,7 +103,7 @@ func (l Losses) Seen() (seen string) {
 
 // Foresee returns what the addresses of a plan would keep, if it were saved.
 func (c *Gate) Foresee(plan *mailboxes.Plan) mailboxes.Foresight {
-	plan.Roles = c.site.Roles()
+	plan.Roles = c.backend.Roles()
 	if book, is := c.lists.People().(mailboxes.Foreseer); is {
 		return book.Foresee(plan)
 	}

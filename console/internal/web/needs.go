@@ -41,9 +41,9 @@ var (
 
 // needs has a Config, and its parts with the methods that their exported types lack.
 type needs struct {
-	conf  *Config
-	site  backend.Site[Tenant, DNSRecord]
-	lists mailboxBook
+	conf    *Config
+	backend backend.Site[Tenant, DNSRecord]
+	lists   mailboxBook
 }
 
 // adaptSite returns a Site with all that package backend declares.

@@ -56,7 +56,7 @@ func (u *undoing) Path() string { return OwnerPath("/lists", u.Owner) }
 // of those in the configuration file, as nobody else can mend them.
 func (c *Gate) WarnOfIneffective(q *Call, owner string) {
 	if c.rights.Over(q.Who, owner) >= Admin {
-		q.Once.Warnings = append(q.Once.Warnings, c.rights.site.ListIneffective(owner, q.Who.All)...)
+		q.Once.Warnings = append(q.Once.Warnings, c.rights.backend.ListIneffective(owner, q.Who.All)...)
 	}
 }
 
@@ -159,7 +159,7 @@ func (c *Gate) NoteOfTyped(q *Call, owner string, add, remove Listing) *Note {
 	}
 	ctx, cancel := context.WithTimeout(q.Context(), time.Second)
 	defer cancel()
-	adviser := c.site.Adviser()
+	adviser := c.backend.Adviser()
 	for _, o := range c.findLatest(ctx, q.Who, add.Allow[0]) {
 		for _, one := range adviser.Cases(&o) {
 			if !remedy.IsStopped(&o) || !slices.Contains(adviser.Policy.LevelsOf(one.Mailbox), owner) {

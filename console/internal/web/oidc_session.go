@@ -41,7 +41,7 @@ func (c *Sessions) VouchedBy(tenant string, s oidc.Source, life time.Duration) V
 
 // Stands reports whether v is not too old, and its tenant still has its issuer.
 func (c *Sessions) Stands(v Vouching) (oidc.Source, bool) {
-	s, ok := c.site.Issuers().Source(v.Tenant)
+	s, ok := c.backend.Issuers().Source(v.Tenant)
 	return s, ok && s.Issuer == v.Issuer && c.conf.Now().Unix() < v.Until
 }
 
@@ -49,7 +49,7 @@ func (c *Sessions) Stands(v Vouching) (oidc.Source, bool) {
 // without a tenant, and for foreign domains at which the file names an operator, admin or helpdesk for all.
 func (c *Sessions) IssuerOf(address string) (tenant string, s oidc.Source, ok bool) {
 	tenant, ours := c.setup.TenantOf(address)
-	if s, ok = c.site.Issuers().Source(tenant); ok && !ours {
+	if s, ok = c.backend.Issuers().Source(tenant); ok && !ours {
 		top := c.setup.Tenant("")
 		ok = slices.ContainsFunc(slices.Concat(c.conf.Operators(), top.Admins, top.Helpdesk), func(text string) bool {
 			staff, _ := mailaddr.Normal(text)
@@ -94,7 +94,7 @@ func (c *Sessions) whoIsVouchedFor(r *http.Request) *Person {
 	if _, ok := c.Stands(s.Vouching); !ok || s.Mark != c.setup.MarkOf(s.Mailbox, "") {
 		return nil
 	}
-	if c.site.LastSignOut(s.Mailbox).Ends(s.SignOut, time.Unix(s.Until, 0).Add(-SessionLife)) {
+	if c.backend.LastSignOut(s.Mailbox).Ends(s.SignOut, time.Unix(s.Until, 0).Add(-SessionLife)) {
 		return nil
 	}
 	if _, err := c.Admit(s.Tenant, oidc.Account{Address: s.Mailbox}); err != nil {

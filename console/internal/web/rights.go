@@ -149,7 +149,7 @@ func (c *Rights) Over(p *Person, owner string) Role {
 // concernsOthers reports whether the settings of the whole installation are for operators alone,
 // and not for p: they hold for tenants that have admins and a may of their own, or that are not his.
 func (c *Rights) concernsOthers(p *Person) bool {
-	all, implied := c.site.CountTenants()
+	all, implied := c.backend.CountTenants()
 	return all > 0 && (all > implied || p.Everywhere == Nobody)
 }
 

@@ -163,7 +163,7 @@ func (c *server) result(e *Endpoint, q *Call) (any, error) {
 		return nil, ErrNotFound
 	}
 	actsForMailbox := e.Least > Nobody && q.Who.Mailbox != "" || strings.HasPrefix(e.Path, "/q/")
-	if actsForMailbox && c.site.AwaitsRecords() { // she may have been signed out
+	if actsForMailbox && c.backend.AwaitsRecords() { // she may have been signed out
 		return nil, ErrIncomplete
 	}
 	if err := c.checkComplete(e); err != nil {
@@ -234,7 +234,7 @@ func (c *server) writePage(q *Call, name string, status int, data any) {
 func (c *server) checkComplete(e *Endpoint) error {
 	shows := e.Method == http.MethodGet && (strings.HasSuffix(e.Path, "/{owner}") || e.Path == "/changes") ||
 		strings.HasPrefix(e.Path, TenantsPath) || strings.HasPrefix(e.Path, "/domains") || e.Path == ChecklistPath || e.Path == ProtectionPath
-	if shows && c.site.Incomplete() {
+	if shows && c.backend.Incomplete() {
 		return ErrIncomplete
 	}
 	return nil

@@ -70,7 +70,7 @@ type Pass struct {
 
 func (c *Sessions) Seal(purpose string, p Pass, life time.Duration) string {
 	p.Until, p.Home, p.Mark = c.conf.Now().Add(life).Unix(), c.setup.homeOf(p.Mailbox), c.setup.MarkOf(p.Mailbox, p.Tenant)
-	p.SignOut = new(c.site.LastSignOut(p.Mailbox))
+	p.SignOut = new(c.backend.LastSignOut(p.Mailbox))
 	return c.SealJSON(purpose, p)
 }
 
@@ -98,7 +98,7 @@ func (c *Sessions) Open(purpose, sealed string) (p Pass, ok bool) {
 	if purpose == SignInPurpose {
 		life = SignInLife
 	}
-	if c.site.LastSignOut(p.Mailbox).Ends(p.SignOut, time.Unix(p.Until, 0).Add(-life)) {
+	if c.backend.LastSignOut(p.Mailbox).Ends(p.SignOut, time.Unix(p.Until, 0).Add(-life)) {
 		return Pass{}, false
 	}
 	return p, true
@@ -229,7 +229,7 @@ func (c *Sessions) RememberDevice(w http.ResponseWriter, r *http.Request, mailbo
 
 // tokenHolder returns the program that has a tenant's own token, or nil.
 func (c *Sessions) tokenHolder(token string) *Person {
-	store, ok := c.site.Provided()
+	store, ok := c.backend.Provided()
 	if !ok {
 		return nil
 	}

@@ -202,7 +202,7 @@ func (v *View) OpenQuestions() string {
 		return ""
 	}
 	seen := map[string]bool{}
-	for _, q := range c.site.ListQuestions(false) {
+	for _, q := range c.backend.ListQuestions(false) {
 		if seen[q.Tenant] {
 			continue
 		}
