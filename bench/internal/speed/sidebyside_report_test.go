@@ -18,3 +18,10 @@ func TestSummarise(t *testing.T) {
 		t.Errorf("ratio %v", m.SluiceToThis)
 	}
 }
+
+func TestRatiosToPeers(t *testing.T) {
+	samples := []sample{{Peer: lab.PeerSluice, Size: 9, Rate: 70, CPU: 1}, {Peer: lab.PeerBaseline, Size: 9, Rate: 50, CPU: 2.5}, {Peer: lab.PeerHAProxy, Size: 9, Rate: 100}}
+	if rate, cpu := summarise(samples, lab.PeerHAProxy, 9).SluiceToThis, summarise(samples, lab.PeerBaseline, 9).SluiceCPU; rate.Median != 0.7 || cpu.Median != 0.4 {
+		t.Errorf("%+v, %+v", rate, cpu)
+	}
+}

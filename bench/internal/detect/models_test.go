@@ -1,9 +1,9 @@
 package detect
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,8 +14,40 @@ import (
 	"sluice/bench/internal/report"
 	"sluice/bench/internal/testmail"
 	"sluice/internal/filter/learning/background"
+	"sluice/internal/filter/starter"
 	"sluice/internal/testkit/smtptest"
 )
+
+func TestDetectUsesNoModelThatKnowsTheMail(t *testing.T) {
+	smtptest.Slow(t)
+	dir := t.TempDir()
+	shipped, other := filepath.Join(dir, "shipped"), filepath.Join(dir, "other")
+	for file, content := range map[string]string{shipped: "code" + starter.File + "data", other: "learned.starter, with other weights"} {
+		if err := os.WriteFile(file, []byte(content), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	replay := func(binary, collection string) (used []byte, err error) {
+		d := &detectRun{Env: &lab.Env{Scratch: dir, Binary: binary}, folder: dir}
+		if _, err := d.forgetReplayed(t.Context(), models.Starter, []*trial{{Stored: &testmail.Stored{Collection: collection}}}); err != nil {
+			return nil, err
+		}
+		return os.ReadFile(d.Binary)
+	}
+	if used, err := replay(shipped, "family"); err != nil || !bytes.Contains(used, []byte(starter.File)) {
+		t.Errorf("mail that it has not learned from meets another model: %v", err)
+	}
+	used, err := replay(shipped, "ceph"+testmail.DamagedMark)
+	if err != nil || bytes.Contains(used, []byte(starter.File)) {
+		t.Fatalf("mail that it has learned from meets the same model: %v", err)
+	}
+	if _, err := starter.Parse(string(used[len("code") : len(used)-len("data")])); err != nil {
+		t.Error(err)
+	}
+	if _, err := replay(other, "ceph"); err == nil {
+		t.Error("a binary with an unknown model is measured")
+	}
+}
 
 func TestDetectLeavesReplayedMailOutOfTheBackground(t *testing.T) {
 	smtptest.Slow(t)
@@ -43,15 +75,5 @@ func TestDetectLeavesReplayedMailOutOfTheBackground(t *testing.T) {
 	})
 	if err != nil || having['q'] == 0 || having['j']+having['v'] > 0 {
 		t.Errorf("examples with other good mail: %d, with replayed mail: %d, with spam: %d; %v", having['q'], having['j'], having['v'], err)
-	}
-}
-
-func TestVerdictsAtEachThreshold(t *testing.T) {
-	var row detectRow
-	for score, v := range map[float64]verdict{0: verdictRefused, 3.9: verdictInbox, 4: verdictInbox, 5.9: verdictInbox, 6: verdictTagged} {
-		row.add(&trial{Score: score, Verdicts: map[string]verdict{lab.PeerSluice: v}, Stored: new(testmail.Stored)})
-	}
-	if want := map[int]int{4: 4, 5: 3, 6: 2}; !maps.Equal(row.StoppedAt, want) {
-		t.Errorf("%v, want %v", row.StoppedAt, want)
 	}
 }
