@@ -73,6 +73,13 @@ func (w *week) checkRecordsFit(ofSetup string) {
 			w.t.Errorf("check-config does not say that the %s fits", record)
 		}
 	}
+
+	const cause = "its list of servers is empty or missing"
+	if strings.Contains(ofCheck, cause) {
+		w.t.Errorf("check-config blames systemd-resolved, which has servers:\n%s", ofCheck)
+	}
+	withoutServers, _ := w.try(`unshare --mount sh -ec 'mount --bind /dev/null /run/systemd/resolve/resolv.conf; sluice check-config --connect'`, "")
+	w.want(withoutServers, cause, "dns.servers")
 }
 
 // liveWithRecommendations has a store, DNS lists, clamd, a certificate by ACME, and Junk filing and learning in Dovecot.

@@ -179,7 +179,7 @@ func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 		r := (&notice.Webhook{LookupHost: resolver.LookupHost}).Try(a.ctx, target, string(l.Hostname))
 		show(r, r.Works)
 	}
-	for _, p := range daemon.NameServerProblems(resolver.Servers()) { // last, as only failed look-ups show them
+	for _, p := range daemon.ListStubProblems(resolver.Servers()) { // last, as only failed look-ups show them
 		w := resolverWarning{Resolver: p.Subject, Works: true, Warning: p.What + ". " + p.Remedy}
 		show(w, w.Works)
 	}

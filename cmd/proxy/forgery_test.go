@@ -54,28 +54,3 @@ dns: {servers: [%q]}
 		}
 	}
 }
-
-func TestCheckNamesTheResolverThatFails(t *testing.T) {
-	server := &smtptest.Server{Hook: noSuchUser}
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	var domains []string
-	for i := range 30 { // so many failures in a row are the resolver's fault
-		domains = append(domains, fmt.Sprintf("d%d.test", i))
-	}
-	for table, isDown := range map[string]bool{". REFUSED": true, "d1.test. REFUSED": false} {
-		conf := fmt.Sprintf(`
-hostname: mx.test
-listeners: [{address: "127.0.0.1:0"}]
-routes: [{domains: [%s], servers: [{address: %q}], tls: none}]
-dns: {servers: [%q]}
-`, strings.Join(domains, ", "), server.Addr(), smtptest.StartDNS(t, table).Addr)
-		code, out, _ := command(t, conf, "check-config", "--connect", "-")
-		isNamed := strings.Contains(out, "DNS: warning: The resolver 127.0.0.1:") && strings.Contains(out, "dns.servers")
-		if code != exitDone || isNamed != isDown {
-			t.Errorf("%s: exit %d\n%s", table, code, out)
-		}
-	}
-}

@@ -20,7 +20,7 @@ func openResolver(conf site.Config, log *slog.Logger) (*dns.Resolver, service) {
 	return resolver, service{
 		apply:    func(next *site.State) { resolver.Set(next.Config.DNSSettings()) },
 		run:      func(ctx context.Context) { resolver.Watch(ctx, log) },
-		problems: func() []problem.Problem { return NameServerProblems(resolver.Servers()) },
+		problems: func() []problem.Problem { return nameServerProblems(resolver.Servers()) },
 		gauges:   func(w io.Writer) { writeNameServers(w, resolver.Servers()) },
 	}
 }
@@ -29,8 +29,8 @@ func hasWorkingResolver(servers []dns.ServerState) bool {
 	return slices.ContainsFunc(servers, func(s dns.ServerState) bool { return s.Since.IsZero() })
 }
 
-// NameServerProblems returns a problem for each name server that is down.
-func NameServerProblems(servers []dns.ServerState) (all []problem.Problem) {
+// nameServerProblems returns a problem for each name server that is down.
+func nameServerProblems(servers []dns.ServerState) (all []problem.Problem) {
 	others := hasWorkingResolver(servers)
 	remedy := "Start it again, or correct dns.servers or /etc/resolv.conf. "
 	if others {
@@ -42,7 +42,7 @@ func NameServerProblems(servers []dns.ServerState) (all []problem.Problem) {
 		if !s.Since.IsZero() {
 			what := fmt.Sprintf("The resolver %s has failed since %s: %s", s.Address, s.Since.UTC().Format("15:04 UTC"), s.Reason)
 			remedy := remedy
-			if _, err := netip.ParseAddrPort(s.Address); err != nil { // it stands for all behind systemd-resolved
+			if isBehindStub(s) {
 				remedy = "Name a resolver that this host can reach in dns.servers: see docs/install.md#dns-resolver. Until then, forged mail from these names can pass."
 			}
 			all = append(all, problem.Problem{
@@ -52,6 +52,18 @@ func NameServerProblems(servers []dns.ServerState) (all []problem.Problem) {
 		}
 	}
 	return all
+}
+
+// isBehindStub reports whether s stands for all servers behind systemd-resolved.
+func isBehindStub(s dns.ServerState) bool {
+	_, err := netip.ParseAddrPort(s.Address)
+	return err != nil
+}
+
+// ListStubProblems returns the problem of the servers behind systemd-resolved, if they have one. It is for commands. These
+// probe no server, so to them the others seem to be down after a few dead domains.
+func ListStubProblems(servers []dns.ServerState) []problem.Problem {
+	return nameServerProblems(slices.DeleteFunc(servers, func(s dns.ServerState) bool { return !isBehindStub(s) }))
 }
 
 // writeNameServers writes the metrics of each name server.
