@@ -17,6 +17,7 @@ func (l *File) decodeTopLevel(tree *node, s Source, root reflect.Value) {
 	l.section(tree, root, "")
 	l.environment(slices.DeleteFunc(slices.Clone(s.Environ), tenantVariable.MatchString), root)
 	l.flags(s.Flags, root)
+	l.checkListeners() // which names them for the next check
 	l.checkSockets()
 	l.setHashes()
 }

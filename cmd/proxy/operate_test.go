@@ -156,7 +156,7 @@ func TestAdminAddressIsFoundWithoutTenants(t *testing.T) {
 		{admin: `admin: {address: ":9000"}`, variable: "SLUICE_ADMIN__ADDRESS=[::]:9001", want: "[::1]:9001"},
 		{admin: `admin: {address: nonsense}`, fault: `"address"`},
 		{admin: `admin: {adress: ":9000"}`, fault: `"adress"`},
-		{admin: `admin: {address: ":25"}`, fault: "listens on 127.0.0.1:25 already"},
+		{admin: `admin: {address: ":25"}`, fault: `"smtp" listens on 127.0.0.1:25 already`},
 	} {
 		file := filepath.Join(t.TempDir(), "sluice.yaml")
 		writeFile(t, file, fmt.Sprintf("%stenant_folders: [%q]\n%s\n", top, folder, c.admin))
