@@ -32,3 +32,15 @@ func TestRemovedAliasesAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestAliasOfTheFileIsNotSaidToBeRemoved(t *testing.T) {
+	w := newWorld(t)
+	file := w.site.files["tenant:school"]
+	file.Aliases = map[string]string{"info@school.test": ann}
+	w.site.files["tenant:school"] = file
+	ops := w.as("operator", "")
+	ops.want(200, `PATCH /settings/tenant:school {"aliases": {"info@school.test": "ann@school.test", "desk@school.test": "ann@school.test"}}`)
+	if got := ops.readWarnings(`PATCH /settings/tenant:school {"aliases": {}}`); !strings.Contains(got, "removes 1 of 2: desk@school.test.") {
+		t.Errorf("the warnings are %q", got)
+	}
+}

@@ -67,12 +67,13 @@ func (c *Pages) describeRemovals(owner string, changes []settings.Change) (warni
 	return warnings
 }
 
-// describeRemovedAliases returns a warning if some changes remove aliases of an owner.
+// describeRemovedAliases returns a warning if some changes remove aliases of an owner. Those of the file stay.
 func (c *Pages) describeRemovedAliases(owner string, changes []settings.Change) []string {
-	before := c.setup.Changed(owner).Aliases
+	before, inFile := c.setup.Changed(owner).Aliases, c.Site.File(owner).Aliases
 	var removed []string
 	for _, change := range changes {
-		if change.Kind == settings.Alias && change.Value == "" && before[change.Name] != "" {
+		isUnset := change.Kind == settings.Alias && change.Value == "" && before[change.Name] != ""
+		if isUnset && inFile[change.Name] == "" {
 			removed = append(removed, change.Name)
 		}
 	}
