@@ -14,7 +14,7 @@ import (
 	"sluice/tracking"
 )
 
-var topRow = regexp.MustCompile(`<a href="(/mail[^"]*(from|rcpt)=[^"]*)">(?:<bdi>)?([^<]*).*?"n">([\d,]+)`)
+var topRow = regexp.MustCompile(`<a href="(/mail[^"]*(from|rcpt)=[^"]*)">(?:<bdi>)?([^<]*).*\s*<td class="n">([\d,]+)`)
 
 // readTop returns the lists of an overview. It checks that each link finds as many messages as its row says.
 func readTop(t *testing.T, v *visitor, page string) string {
