@@ -3,6 +3,7 @@ package console
 import (
 	"fmt"
 	"html"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -32,7 +33,8 @@ func TestBannedBoxes(t *testing.T) {
 	if r := it.press(path, "banned", "links", "add", "good.test\r\nco.uk"); r.Code != 400 || !strings.Contains(r.Body.String(), "co.uk</bdi>: Unter dieser") || !strings.Contains(r.Body.String(), ">good.test") {
 		t.Errorf("a public suffix: %d %s", r.Code, text(r))
 	}
-	if r := text(it.press(path, "banned", "words", "add", "gift cards\n"+hostilePhrase)); !strings.Contains(r, `name="remove" value="gift cards"><button>`) {
+	undo := regexp.MustCompile(`name="remove" value="gift cards">\s*<button>`)
+	if r := text(it.press(path, "banned", "words", "add", "gift cards\n"+hostilePhrase)); !undo.MatchString(r) {
 		t.Errorf("Undo would not take back just the new entry: %s", r)
 	}
 	it.press(path, "banned", "words", "remove", hostilePhrase)
