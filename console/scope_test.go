@@ -118,7 +118,7 @@ func TestChooserFindsWhatOneMaySee(t *testing.T) {
 		{admin, "clinic", ""}, {admin, "clinic.test", ""}, {admin, "dr@clinic.test", ""}, {admin, "everybody", ""},
 	} {
 		page := text(c.who.get("/choose?typing&q=" + url.QueryEscape(c.typed)))
-		if got := strings.Join(findAll(`<li><a [^>]*><b><bdi>([^<]*)`, page), " "); got != c.want {
+		if got := strings.Join(findAll(`<li>\s*<a [^>]*><b><bdi>([^<]*)`, page), " "); got != c.want {
 			t.Errorf("%q finds %q, want %q", c.typed, got, c.want)
 		}
 	}
