@@ -111,7 +111,7 @@ func readAll(t *testing.T, patterns ...string) map[string]string {
 }
 
 func TestNoTextIsMissing(t *testing.T) {
-	marked := regexp.MustCompile(`(?:[{(](?:t|n|h|link "[^"]*") |\.Text |\.(?:Text|Count)\(|Why: |Help\{)"([^"]+)"`)
+	marked := regexp.MustCompile(`(?:(?:[{(]|\{- )(?:t|n|h|link "[^"]*") |\.Text |\.(?:Text|Count)\(|Why: |Help\{)"([^"]+)"`)
 	worded := regexp.MustCompile(`[^+] " ?([A-Z][a-z]*,? [^"%]*\.) ?"`)
 	found := 0
 	for name, source := range readAll(t, sources...) {
