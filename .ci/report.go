@@ -150,8 +150,9 @@ func (r *report) end(name string, res *result, outcome string) {
 		outcome = "fail"
 		last = "FAIL\t" + name + "\n"
 	}
+	r.done++
 	// A package without tests ends here too if it does not compile, so the count can pass the total.
-	if r.done++; r.done <= r.packages && last != "" {
+	if r.done <= r.packages && last != "" {
 		fmt.Fprintf(r.out, "%3d/%d ", r.done, r.packages)
 	}
 	fmt.Fprint(r.out, last)

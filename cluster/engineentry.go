@@ -367,7 +367,8 @@ func (e *engine) readSince(ctx context.Context, kind byte, since journal.Positio
 	}
 	if down := e.downPartitions.Load(); err == nil || down != 0 && e.client.Load() != nil {
 		r, failure := e.readPartitions(ctx, kind, down)
-		if err = cmp.Or(err, failure); failure == nil {
+		err = cmp.Or(err, failure)
+		if failure == nil {
 			if down != 0 { // the router tells when that ends
 				err = cmp.Or(err, asRedisError(errShardDown))
 			}

@@ -273,8 +273,9 @@ func (j *journal) keepUp(ctx context.Context) error {
 		return nil // no new checkpoint, as it would replace what cannot be read
 	}
 	j.followed.Store(began.UnixMicro())
+	j.opened.Store(true)
 	// A new store has only what was written since it was added. That is all only if no other store has more.
-	if j.opened.Store(true); len(checkpoints) == 0 && storemark.IsNew(j.store) && b.Incomplete() &&
+	if len(checkpoints) == 0 && storemark.IsNew(j.store) && b.Incomplete() &&
 		slices.ContainsFunc(b.journals, func(other *journal) bool { return !other.opened.Load() }) {
 		return nil
 	}

@@ -94,8 +94,9 @@ func (s *Server) Send(ctx context.Context, m Sending) ([]wire.Reply, error) {
 		if replies[i].Class() != 2 {
 			continue
 		}
+		replies[i] = last
 		// One reply cannot say that only some have the message, or that only some are refused.
-		if replies[i] = last; last.Class() == 4 && len(each) == len(accepted) && len(each) > 1 && each[n].reply.Code != 0 {
+		if last.Class() == 4 && len(each) == len(accepted) && len(each) > 1 && each[n].reply.Code != 0 {
 			replies[i] = each[n].reply
 		}
 		n++

@@ -30,7 +30,8 @@ func (p *page) carried(b []byte) {
 		return r >= 0x80 || escaping.Sextet[r] == 0 && r != '\n' && r != '\r' && r != '\t'
 	}
 	for code := range bytes.FieldsFuncSeq(b, notCode) {
-		if code = bytes.TrimLeft(code, "-_\r\n\t"); len(code) >= literalSize { // a comment begins with dashes
+		code = bytes.TrimLeft(code, "-_\r\n\t") // a comment begins with dashes
+		if len(code) >= literalSize {
 			submit(decodeLiteral(bytes.Join(bytes.Fields(code), nil)))
 		}
 	}

@@ -185,8 +185,9 @@ func (s *textStream) straddling(b []byte, emit func([]byte), end bool) []byte {
 	s.buf = s.buf[:wrote]
 	s.flush(emit)
 	if read < before {
+		s.bad = s.bad || n == charsetOctets
 		// The character is still incomplete, so b is a part of it.
-		if s.bad = s.bad || n == charsetOctets; s.bad {
+		if s.bad {
 			read = len(s.held)
 		}
 		s.held = s.held[:copy(s.held, s.held[read:])]

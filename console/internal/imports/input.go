@@ -44,7 +44,8 @@ func ReadForm(q *web.Call, field string) (typed, file string, err error) {
 		var part *multipart.Part
 		if part, err = parts.NextPart(); err == nil {
 			var content []byte
-			if content, err = io.ReadAll(part); part.FormName() != "file" {
+			content, err = io.ReadAll(part)
+			if part.FormName() != "file" {
 				q.PostForm.Add(part.FormName(), string(content))
 			} else if len(upload) == 0 {
 				upload = content

@@ -90,7 +90,8 @@ func (c *Pages) findForSender(ctx context.Context, id string) (*tracking.Outcome
 	}
 	o, err := c.findStored(ctx, id)
 	if o == nil && err == nil {
-		if err = errForgotten; hasSilent(pods) {
+		err = errForgotten
+		if hasSilent(pods) {
 			err = errNotNow
 		}
 	}

@@ -133,7 +133,8 @@ func readStatus(body []byte) int {
 // readCompletion reads the body of a 200.
 func readCompletion(body []byte) (a Answer) {
 	var c completion
-	if _ = json.Unmarshal(body, &c); c.Choices == nil { // a field of another type does not spoil the rest
+	_ = json.Unmarshal(body, &c) // a field of another type does not spoil the rest
+	if c.Choices == nil {
 		return Answer{Cause: wrongURL}
 	}
 	a.PromptTokens, a.AnswerTokens, a.Cause = max(0, c.Usage.Prompt), max(0, c.Usage.Completion), nonsense

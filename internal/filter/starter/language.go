@@ -32,7 +32,8 @@ func hashWords(text []byte) iter.Seq[uint16] {
 				word = 0
 			}
 			if letter {
-				if word = (bits.RotateLeft32(word, 5)^uint32(r))*2654435761 | 1; alone { // Knuth's multiplicative hash
+				word = (bits.RotateLeft32(word, 5)^uint32(r))*2654435761 | 1 // Knuth's multiplicative hash
+				if alone {
 					word--
 				}
 			}

@@ -11,7 +11,8 @@ import (
 // ReadFileEntry is ReadEntry for the configuration file. A file is read anew at each start and must go on banning the
 // same, so its links are unwrapped as in 0.8.0, which takes more of them for wrappers.
 func ReadFileEntry(k banlist.Kind, line string) (entry, doubt string, err error) {
-	if entry, doubt, err = banlist.Kinds[k].Read(line); k != banlist.Link {
+	entry, doubt, err = banlist.Kinds[k].Read(line)
+	if k != banlist.Link {
 		return entry, doubt, err
 	}
 	l, err := read(line, guessTarget)

@@ -122,7 +122,8 @@ func (l Link) isListed() bool {
 // ReadEntry reads an entry where nobody can be asked. A plain link bans its host, even a shared one, as it always has. But a
 // gateway, and a shared host that only unwrapping has found, are spared: the entry is for one page.
 func ReadEntry(k banlist.Kind, line string) (entry, doubt string, err error) {
-	if entry, doubt, err = banlist.Kinds[k].Read(line); k != banlist.Link {
+	entry, doubt, err = banlist.Kinds[k].Read(line)
+	if k != banlist.Link {
 		return entry, doubt, err
 	}
 	l, err := Read(line)

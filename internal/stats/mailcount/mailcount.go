@@ -132,8 +132,9 @@ func (r *Recorder) countIncoming(rec *stream.Record, tenant string) {
 	for i := range rec.Recipients {
 		if to := &rec.Recipients[i]; to.Tenant == tenant {
 			f := fateOf(rec, to)
+			n[f]++
 			// An unknown or exempt recipient must not hide the rule that has stopped the message for the next.
-			if n[f]++; f > most || f == most && (e.Rule == string(stream.Delivered) || !stats.IsFiltering(e.Rule)) {
+			if f > most || f == most && (e.Rule == string(stream.Delivered) || !stats.IsFiltering(e.Rule)) {
 				most, e.Rule = f, ruleOf(rec, to)
 			}
 			again = again || to.Earlier

@@ -160,7 +160,8 @@ func (p *pass) run(ctx, work context.Context) {
 	var a addressee
 	var known bool
 	for e, err := range p.Vault.Walk(ctx, vault.Query{Shelf: vault.Waiting, Scope: vault.OfAll()}) {
-		if found.err = err; err != nil || !p.goesOn(ctx) {
+		found.err = err
+		if err != nil || !p.goesOn(ctx) {
 			break
 		}
 		if e.Box != box {

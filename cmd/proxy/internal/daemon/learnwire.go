@@ -139,7 +139,8 @@ func (w *LessonWriter) post(ctx context.Context, to string, body *io.PipeReader)
 	defer close(w.done)
 	defer body.Close()
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, to, body)
-	if w.err = err; err != nil {
+	w.err = err
+	if err != nil {
 		return
 	}
 	// A refusal must not be lost in a connection that is reset for its unread body.
