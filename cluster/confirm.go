@@ -43,7 +43,8 @@ func (a *nodes) release() {
 		if len(n.streams) == 0 {
 			continue
 		}
-		if everybody = min(everybody, n.confirmed); n.slowUntil == 0 {
+		everybody = min(everybody, n.confirmed)
+		if n.slowUntil == 0 {
 			quick = min(quick, n.confirmed)
 		}
 	}

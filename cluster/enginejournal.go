@@ -87,7 +87,8 @@ func (e *engine) readJournals(ctx context.Context, kind byte, since journal.Posi
 	var now *redis.TimeCmd
 	var answers []*redis.Cmd
 	if err := e.readAside(ctx, func(l layout, pipe redis.Pipeliner) {
-		if r.layout = l; len(since) != len(l.tags()) {
+		r.layout = l
+		if len(since) != len(l.tags()) {
 			return
 		}
 		now = l.queueTime(pipe, indexKey(l.tags()[0], kind))

@@ -90,7 +90,8 @@ func (e *engine) serveCluster(ctx context.Context, cluster *redis.ClusterClient)
 			r.send(s)
 		}
 		var requests <-chan *request // they wait until a shard has answered
-		if served = e.client.Load() != nil; served {
+		served = e.client.Load() != nil
+		if served {
 			requests = e.requests
 		}
 		select {
@@ -251,7 +252,8 @@ func (r *router) admit(s *redisShard, f *fragment) {
 // settle notes the result of a fragment, and ends its request with the last.
 func (f *fragment) settle(err error) {
 	f.failure = cmp.Or(f.failure, err)
-	if f.pending--; f.pending == 0 {
+	f.pending--
+	if f.pending == 0 {
 		f.end(f.failure)
 	}
 }
@@ -290,7 +292,8 @@ func (r *router) send(s *redisShard) {
 		return
 	}
 	p, pipe, limit := &pipeline{shard: s, probe: s.probe, sent: time.Now()}, r.cluster.Pipeline(), requestTime
-	if s.open, s.probe = p, nil; p.probe == nil {
+	s.open, s.probe = p, nil
+	if p.probe == nil {
 		n := min(len(s.waiting), maxBatch)
 		p.fragments = slices.DeleteFunc(slices.Clone(s.waiting[:n]), func(f *fragment) bool { return f.abandoned.Load() })
 		s.waiting = slices.Delete(s.waiting, 0, n)
@@ -372,7 +375,8 @@ func (r *router) poll() {
 // noteProbed takes the answers to a probe. A shard that cannot even be read is down.
 func (r *router) noteProbed(p *pipeline) {
 	s, err := p.shard, p.broken
-	if s.refusal = firstRefusal(p.probe); !slices.ContainsFunc(p.probe, func(c redis.Cmder) bool { return !isRefusal(c.Err()) }) {
+	s.refusal = firstRefusal(p.probe)
+	if !slices.ContainsFunc(p.probe, func(c redis.Cmder) bool { return !isRefusal(c.Err()) }) {
 		err = cmp.Or(err, s.refusal)
 	}
 	if err != nil {
@@ -385,7 +389,8 @@ func (r *router) noteProbed(p *pipeline) {
 		return
 	}
 	s.failure, s.isFailed, s.roundTrip = nil, false, p.took
-	if s.slowPolls++; p.took <= r.wait {
+	s.slowPolls++
+	if p.took <= r.wait {
 		s.slowPolls = 0
 	}
 	for _, c := range p.probe {

@@ -39,7 +39,8 @@ func (e *engine) acquire() (release func()) {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.users++; e.users == 1 {
+	e.users++
+	if e.users == 1 {
 		ctx, cancel := context.WithCancel(context.Background())
 		var running sync.WaitGroup
 		running.Go(func() { e.run(ctx) })
@@ -48,7 +49,8 @@ func (e *engine) acquire() (release func()) {
 	return func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		if e.users--; e.users == 0 {
+		e.users--
+		if e.users == 0 {
 			e.stop()
 		}
 	}
@@ -67,7 +69,8 @@ func (e *engine) run(ctx context.Context) {
 			engineErrors.Inc()
 		}
 		e.connector.noteFailure(err)
-		if again = served && !again; again {
+		again = served && !again
+		if again {
 			continue // a connection that was merely cut is no fault
 		}
 		e.down.raiseError(err)

@@ -192,7 +192,8 @@ func (t labels) merge(body []byte, a arrival) error {
 // restore implements restorer. Of two dumps, the one in which the label was set later wins.
 func (t labels) restore(body []byte, a arrival) error {
 	key, l, err := readLabel(body, a.written)
-	if l.version = min(l.version, restoredVersion); l.priority(a.now) > 0 {
+	l.version = min(l.version, restoredVersion)
+	if l.priority(a.now) > 0 {
 		t.update(a.now, key, func(v *label) {
 			if v.version != restoredVersion || l.version != restoredVersion {
 				*v = v.merge(l)

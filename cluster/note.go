@@ -53,7 +53,8 @@ func (t *registers) changeNote(now moment, key registerKey, r *register, change 
 	if wasDeleted && r.until == 0 {
 		*r = old.register()
 	}
-	if change(r); r.length == 0 {
+	change(r)
+	if r.length == 0 {
 		t.deletions.update(now, key, func(d *deletion) { *d = deletion{r.until, r.version} })
 	}
 	return wasDeleted

@@ -56,7 +56,8 @@ func (o *outbox) next() (d due, piece message, ok bool) {
 		return d, message{}, false
 	}
 	piece, rest := o.messages[0].split()
-	if o.size -= len(piece.body); piece.more {
+	o.size -= len(piece.body)
+	if piece.more {
 		o.messages[0] = rest
 	} else {
 		o.messages = o.messages[1:]

@@ -191,7 +191,8 @@ func (r *relay) receiveOther(ctx context.Context, p *packet) {
 	if n == nil && p.to == "" && p.flags&byeBit == 0 {
 		r.enqueue(&packet{kind: helloPacket, flags: askBit, to: p.from, echo: p.number})
 	}
-	if n = r.roster.admit(p, r.number); n == nil {
+	n = r.roster.admit(p, r.number)
+	if n == nil {
 		return
 	}
 	if n.left {

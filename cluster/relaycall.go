@@ -133,7 +133,8 @@ func (r *relay) receivePiece(ctx context.Context, from *relayPod, p *packet) {
 		r.dropReceiving(same)
 		return
 	}
-	if t.body = append(t.body, p.data...); len(t.body) < t.total {
+	t.body = append(t.body, p.data...)
+	if len(t.body) < t.total {
 		return
 	}
 	r.receiving = slices.Delete(r.receiving, at, at+1)

@@ -30,7 +30,8 @@ func (r *relay) run(ctx context.Context) {
 	e, failures := engineOf(r.peer), 0
 	for first := true; ctx.Err() == nil; first = false {
 		served, err := r.connect(ctx, first)
-		if failures++; served || e.client.Load() == nil {
+		failures++
+		if served || e.client.Load() == nil {
 			failures = 0
 		}
 		pause := engineRetry

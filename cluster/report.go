@@ -106,7 +106,8 @@ func (t *reportTable) update(now moment, key [16]byte, change func(r *register))
 	if wasRemoved {
 		r = deletion(removed).register()
 	}
-	if change(&r); r.length == 0 {
+	change(&r)
+	if r.length == 0 {
 		t.removals.update(now, key, func(v *removal) { *v = removal{r.until, r.version} })
 		if had {
 			t.drop(s, key)

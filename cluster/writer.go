@@ -35,7 +35,8 @@ func (s *stream) write() {
 		if cap(b) > keptBuffer && len(w.pieces) == 0 {
 			b = nil
 		}
-		if b = w.fill(b[:0]); len(b) == 0 {
+		b = w.fill(b[:0])
+		if len(b) == 0 {
 			select {
 			case <-s.outbox.wake:
 				continue
@@ -89,7 +90,8 @@ func (w *writer) fill(b []byte) []byte {
 // seek moves to the change after the n-th. If that change has left the ring, seek appends a GAP.
 func (w *writer) seek(b []byte, n uint64) []byte {
 	var missing uint64
-	if w.place, missing = w.peer.ring.after(n, w.peer.clock.moment()); missing > 0 {
+	w.place, missing = w.peer.ring.after(n, w.peer.clock.moment())
+	if missing > 0 {
 		b = appendNumber(b, gapFrame, missing)
 	}
 	return b

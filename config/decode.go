@@ -124,7 +124,8 @@ func lastKey(path string) string {
 	for i := range len(path) {
 		switch c := path[i]; {
 		case c == '[':
-			if depth++; depth == 1 {
+			depth++
+			if depth == 1 {
 				opened = i
 			}
 		case c == ']':
@@ -167,7 +168,8 @@ func textNode(t reflect.Type, text string, at Position) *node {
 	}
 	n := &node{at: at, kind: list}
 	for item := range strings.SplitSeq(text, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			n.items = append(n.items, &node{at: at, kind: bare, text: item})
 		}
 	}
@@ -200,7 +202,8 @@ func (d *decoder) value(n *node, v reflect.Value, tag reflect.StructTag, path st
 		d.scalar(n, v, tag, path)
 	case v.Kind() == reflect.Pointer:
 		set := reflect.New(v.Type().Elem())
-		if d.value(n, set.Elem(), tag, path); len(d.problems)+d.broken == before {
+		d.value(n, set.Elem(), tag, path)
+		if len(d.problems)+d.broken == before {
 			v.Set(set)
 		}
 	case v.Kind() == reflect.Struct:

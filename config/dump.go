@@ -42,7 +42,8 @@ func (p printer) keys(v reflect.Value, path string) string {
 	var set []string
 	if isItem {
 		set = slices.AppendSeq(make([]string, 0, 8), setKeys)
-		if unset = p.unset[v.Type()]; unset == nil {
+		unset = p.unset[v.Type()]
+		if unset == nil {
 			unset = make([]*string, len(fields))
 			p.unset[v.Type()] = unset
 		}

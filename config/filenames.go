@@ -67,7 +67,8 @@ func (d *decoder) isFileMeant(name, kind string) bool {
 		return true
 	}
 	text, _ := textfile.Decode(content)
-	if text = textfile.Trim(text); text == "" {
+	text = textfile.Trim(text)
+	if text == "" {
 		return len(content) > 0 && !utf8.Valid(content) && textfile.Encoding(content) == "UTF-8"
 	}
 	isLine := !strings.ContainsFunc(text, func(r rune) bool { return r == utf8.RuneError || unicode.IsControl(r) && r != '\t' })

@@ -32,7 +32,8 @@ func (l *File) ReadGiven(key string, value []byte) (Given, Problems) {
 	s.read = func(string) ([]byte, error) { return nil, fs.ErrPermission }
 	var parsed any
 	d := json.NewDecoder(bytes.NewReader(value))
-	if d.UseNumber(); d.Decode(&parsed) != nil {
+	d.UseNumber()
+	if d.Decode(&parsed) != nil {
 		s.problems.errorf(Position{File: key}, "%q is not JSON", key)
 		return Given{}, s.finish()
 	}
@@ -60,7 +61,8 @@ func (l *File) nodeOf(value any, path string) *node {
 	n := &node{at: Position{File: path}}
 	switch v := value.(type) {
 	case string:
-		if n.kind, n.text = quotable, v; strings.Contains(v, "${file:") {
+		n.kind, n.text = quotable, v
+		if strings.Contains(v, "${file:") {
 			n.kind, n.text = broken, ""
 			l.problems.errorf(n.at, "only the configuration file can name files")
 		}

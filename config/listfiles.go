@@ -64,7 +64,8 @@ func refuseZero(entry string) error {
 }
 
 func (f *textFile) fail(line int, text string) {
-	if f.errors++; f.errors <= maxFileErrors {
+	f.errors++
+	if f.errors <= maxFileErrors {
 		f.problems.errorf(Position{File: f.name, Line: line, Column: 1}, "%s", text)
 	}
 }
@@ -128,7 +129,8 @@ func (l *File) readSenders(list *policy.List, key, name, path string) {
 		l.Errorf(path, "%s has %d or more addresses with a star, which is no pattern here", name, stars)
 	}
 	for _, n := range found.Doubts {
-		if f.warnings[string(n.Cause)]++; n.Word == "" || f.warnings[string(n.Cause)] <= maxFileErrors { // else each text is another
+		f.warnings[string(n.Cause)]++
+		if n.Word == "" || f.warnings[string(n.Cause)] <= maxFileErrors { // else each text is another
 			f.warn(n.Line, n.Reason())
 		}
 	}
@@ -158,7 +160,8 @@ func (l *File) readLines(add func(entry string) error, name, path string) {
 		for _, mark := range []string{" #", "\t#"} {
 			line, _, _ = strings.Cut(line, mark)
 		}
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' {
 			continue
 		}
 		switch err := add(line); {

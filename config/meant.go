@@ -361,7 +361,8 @@ func rateMeant(text string) string {
 	if _, err := strconv.ParseUint(per, 10, 31); err == nil {
 		per += "s"
 	}
-	if per = cmp.Or(durationMeant(per), durationMeant("1"+per)); per == "" {
+	per = cmp.Or(durationMeant(per), durationMeant("1"+per))
+	if per == "" {
 		return ""
 	}
 	return count + "/" + per

@@ -31,7 +31,8 @@ func (g *grower) parsePlain(text string) *node {
 	}
 	nodes, aliased := g.nodes, g.aliased
 	r := plainReader{grower: g, rest: text, number: g.before}
-	if r.nextLine(); r.indent == 0 {
+	r.nextLine()
+	if r.indent == 0 {
 		if tree := r.blockMap(0); tree != nil && r.indent < 0 {
 			return tree
 		}
@@ -46,7 +47,8 @@ func (r *plainReader) nextLine() {
 		r.line, r.rest, _ = strings.Cut(r.rest, "\n")
 		r.number++
 		r.column = len(r.line) - len(strings.TrimLeft(r.line, " "))
-		if r.indent = r.column; r.column < len(r.line) && r.line[r.column] != '#' {
+		r.indent = r.column
+		if r.column < len(r.line) && r.line[r.column] != '#' {
 			return
 		}
 	}
@@ -121,7 +123,8 @@ func (r *plainReader) blockMap(depth int) *node {
 		case r.skip(" "):
 			p.value = r.lastValue(depth + 1)
 		default:
-			if r.nextLine(); r.indent >= indent && r.sees("- ") {
+			r.nextLine()
+			if r.indent >= indent && r.sees("- ") {
 				p.value = r.blockList(depth + 1)
 			} else if r.indent > indent {
 				p.value = r.blockMap(depth + 1)
@@ -192,13 +195,15 @@ func (r *plainReader) value(depth int, inBlock bool) *node {
 	case r.skip("*"):
 		name := r.word(false)
 		target, known := r.anchors[name]
-		if r.column += len(name); !known || r.tooMany || r.aliased+target.size > r.mostAliased() {
+		r.column += len(name)
+		if !known || r.tooMany || r.aliased+target.size > r.mostAliased() {
 			return nil
 		}
 		r.aliased += target.size
 		return target.node
 	}
-	if out.text = r.word(inBlock); out.text == "" {
+	out.text = r.word(inBlock)
+	if out.text == "" {
 		return nil
 	}
 	r.column += len(out.text)

@@ -96,7 +96,8 @@ func (l *File) route(r *Route, path string) policy.Route {
 			l.Errorf(path+".recipient", `"recipient": %v`, err)
 		}
 	}
-	if out.Roots = l.index().authorities[r.CA]; r.CA != "" && out.Roots == nil {
+	out.Roots = l.index().authorities[r.CA]
+	if r.CA != "" && out.Roots == nil {
 		pem, err := pemfile.Read(r.CA)
 		out.Roots = x509.NewCertPool()
 		if err != nil {
@@ -160,7 +161,8 @@ func (l *File) level(c *Level, path string, lists *listReader) policy.Level {
 		out.Digest = (*policy.Digest)(&d)
 	}
 	if c.Greylist.Delay != nil {
-		if out.Greylist.Delay = *c.Greylist.Delay; out.Greylist.Delay == 0 {
+		out.Greylist.Delay = *c.Greylist.Delay
+		if out.Greylist.Delay == 0 {
 			l.Errorf(join(path, "greylist.delay"), `"delay": less than 1s; write "mode: off" for none`)
 		}
 	}

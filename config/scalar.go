@@ -370,7 +370,8 @@ type EngineAddresses []string
 func parseEngineAddresses(text string) (EngineAddresses, error) {
 	var all EngineAddresses
 	for one := range strings.SplitSeq(text, ",") {
-		if one = strings.TrimSpace(one); one != "" {
+		one = strings.TrimSpace(one)
+		if one != "" {
 			all = append(all, one)
 		}
 	}

@@ -27,7 +27,8 @@ func (d *decoder) moveRenamed(tree *node) {
 			if p.key != oldKey {
 				continue
 			}
-			if d.warnRenamed(p.at, old, isSet); isSet {
+			d.warnRenamed(p.at, old, isSet)
+			if isSet {
 				continue
 			}
 			if to == nil {

@@ -60,7 +60,8 @@ func writeChart(dist string, c commit) error {
 		return err
 	}
 	for i, m := range members {
-		if members[i].name = "sluice/" + m.name; m.name == "Chart.yaml" {
+		members[i].name = "sluice/" + m.name
+		if m.name == "Chart.yaml" {
 			members[i].content = regexp.MustCompile(`(?m)^appVersion:.*`).ReplaceAll(m.content, []byte("appVersion: "+c.version))
 		}
 	}

@@ -62,12 +62,14 @@ func describePackage(dist, format string, b binary) (*nfpm.Info, error) {
 		}
 		// The checkout's modes follow its owner's umask. With 027, the service could not read its configuration.
 		isProgram := file.FileInfo.Mode&0o100 != 0
-		if file.FileInfo.Mode = 0o644; isProgram {
+		file.FileInfo.Mode = 0o644
+		if isProgram {
 			file.FileInfo.Mode = 0o755
 		}
 		// rpm can leave documents out, but keeps licences. Debian goes by the folder.
 		if name, ok := strings.CutPrefix(file.Destination, documents); ok && format == "rpm" {
-			if file.Type = files.TypeRPMDoc; name == "copyright" || name == licensesName {
+			file.Type = files.TypeRPMDoc
+			if name == "copyright" || name == licensesName {
 				file.Type = files.TypeRPMLicense
 			}
 		}

@@ -75,7 +75,8 @@ func (h *health) change(server string, f func(*serverHealth)) {
 		s = &serverHealth{ServerState: ServerState{Address: server}}
 		h.servers[server] = s
 	}
-	if f(s); s.suspect || s.toldDown && s.Since.IsZero() {
+	f(s)
+	if s.suspect || s.toldDown && s.Since.IsZero() {
 		select {
 		case h.news <- struct{}{}:
 		default:
@@ -108,7 +109,8 @@ func (r *Resolver) note(ctx context.Context, server string, p purpose, err *net.
 			return
 		}
 		s.Failures++
-		if s.Reason, s.suspect = reasonOf(ctx, err), true; p == forList {
+		s.Reason, s.suspect = reasonOf(ctx, err), true
+		if p == forList {
 			return // a dead list is probed again and again, also while nothing else is asked
 		}
 		now := r.now()
@@ -116,7 +118,8 @@ func (r *Resolver) note(ctx context.Context, server string, p purpose, err *net.
 			s.streak = 0
 		}
 		s.last = now
-		if s.streak++; s.streak >= longestStreak && s.Since.IsZero() {
+		s.streak++
+		if s.streak >= longestStreak && s.Since.IsZero() {
 			s.Since = now
 		}
 	})
@@ -193,7 +196,8 @@ func (r *Resolver) probe(ctx context.Context, server string) {
 		case !s.suspect && s.Since.IsZero(): // it has answered meanwhile
 		case reason != "":
 			s.Failures++
-			if s.Reason = reason; s.Since.IsZero() {
+			s.Reason = reason
+			if s.Since.IsZero() {
 				s.Since = now
 			}
 		case s.streak < longestStreak || now.Sub(s.last) >= streakLife:

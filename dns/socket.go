@@ -110,10 +110,12 @@ func (s *socket) exchange(ctx context.Context, query *dns.Msg) (m *dns.Msg, reus
 		}
 		for {
 			var n int
-			if n, errno = receiveNow(fd, s.buffer[:]); errno != 0 {
+			n, errno = receiveNow(fd, s.buffer[:])
+			if errno != 0 {
 				return errno != unix.EAGAIN
 			}
-			if m = new(dns.Msg); m.Unpack(s.buffer[:n]) == nil && answers(m, query) {
+			m = new(dns.Msg)
+			if m.Unpack(s.buffer[:n]) == nil && answers(m, query) {
 				return true
 			}
 		}

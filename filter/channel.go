@@ -242,7 +242,8 @@ func (ch *Channel) finishIfReady(ctx context.Context) {
 // full is set, the caller must fail ch. It must hold board.mu.
 func (ch *Channel) enter() (ok, full bool) {
 	b := ch.board
-	if full = b.nested >= maxNested; full || !ch.open() {
+	full = b.nested >= maxNested
+	if full || !ch.open() {
 		dropped.Inc()
 		return false, full
 	}

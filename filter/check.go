@@ -119,7 +119,8 @@ func (b *board) await(ctx context.Context) {
 func (b *board) cancelChecks() {
 	if b != nil {
 		b.seal()
-		if b.postponed = nil; b.cancel != nil {
+		b.postponed = nil
+		if b.cancel != nil {
 			b.cancel()
 		}
 	}

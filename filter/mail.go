@@ -172,7 +172,8 @@ func (pc *piece) openMail(way mailWay, n int) unpack.Reader {
 	case laterMail:
 		return pc.openLater("MIME-Version:")
 	}
-	if b.mails++; b.mails > maxMails || b.mailParts >= maxMailParts {
+	b.mails++
+	if b.mails > maxMails || b.mailParts >= maxMailParts {
 		b.exceeded(unpack.RuleEntries, "mail", pc.part.Path)
 		return nil
 	}

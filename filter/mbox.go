@@ -63,7 +63,8 @@ func (m *mbox) take(end bool) {
 			given = at
 		}
 		i := bytes.IndexByte(b[at:ready], '\n')
-		if m.mid = i < 0; m.mid {
+		m.mid = i < 0
+		if m.mid {
 			break
 		}
 		at += i + 1

@@ -16,7 +16,8 @@ import (
 // Senders are counted and remembered by this network. It is invalid if a is.
 func CustomerNet(a netip.Addr) netip.Prefix {
 	bits := 64
-	if a = a.Unmap(); a.Is4() {
+	a = a.Unmap()
+	if a.Is4() {
 		bits = 24
 	}
 	p, _ := a.Prefix(bits) // fails only for the zero Addr
@@ -43,7 +44,8 @@ func SenderOf(identities []Identity, author string, from wire.Path, shared func(
 	found := ""
 	for _, i := range identities {
 		if i.Method == "dmarc" {
-			if author = cmp.Or(author, i.Domain); i.Authenticates {
+			author = cmp.Or(author, i.Domain)
+			if i.Authenticates {
 				found = RegisteredDomain(i.Domain)
 				break
 			}

@@ -19,7 +19,8 @@ func (ch *Channel) Submit(parent *Part, name, declared string, content []byte) b
 		return false
 	}
 	b := ch.board.body
-	if b.given++; b.given > maxSubmitted {
+	b.given++
+	if b.given > maxSubmitted {
 		b.exceeded(ruleSubmitted, "", parent.Path)
 		return false
 	}

@@ -309,7 +309,8 @@ func (s *smallest) addAll(all []uint32) {
 	}
 	ways := 0
 	for i, word := range begun[:len(begun)-1] {
-		if ways += bits.OnesCount64(word); ways >= queryText {
+		ways += bits.OnesCount64(word)
+		if ways >= queryText {
 			s.limit = min(s.limit, uint32(i+1)*64<<shift)
 			break
 		}

@@ -185,7 +185,8 @@ func (c *Catalogue) set(id ID, m *Marks, state State, f Facts, from origin) {
 		at = c.room()
 	}
 	whole := m
-	if m = c.Good.without(m); len(m.Text) < leastDistinct {
+	m = c.Good.without(m)
+	if len(m.Text) < leastDistinct {
 		m.Text = whole.pick(nil) // so little is recognised only together with the common text
 	}
 	n := copied{id: id, exact: half(m.Exact, 0), life: newLife(state, f, from.feed, from.reading), owner: f.Owner, n: len(m.Text)}

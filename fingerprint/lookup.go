@@ -276,7 +276,8 @@ type tally struct {
 }
 
 func (t *tally) add(found bool, o Owner) {
-	if t.hashes++; found {
+	t.hashes++
+	if found {
 		t.hits++
 		t.owners.add(o)
 	}

@@ -41,7 +41,8 @@ func findBlock(hits []hit) (from, to int) {
 		if sum <= 0 {
 			sum, start = 0, i
 		}
-		if sum++; sum > best {
+		sum++
+		if sum > best {
 			best, from, to = sum, start, i+1
 		}
 	}

@@ -100,7 +100,8 @@ type copied struct {
 func (r row) read(c *copied) bool {
 	head := r.load(rowHead)
 	c.id, c.exact, c.life, c.owner = ID(r.load(rowID)), r.load(rowExact), life(r.load(rowLife)), Owner(head>>32)
-	if c.n = int(head & 0xFF); head&(1<<8) != 0 || c.n > rowText || !c.life.used() {
+	c.n = int(head & 0xFF)
+	if head&(1<<8) != 0 || c.n > rowText || !c.life.used() {
 		return false
 	}
 	for i := 0; i < c.n; i += 2 {

@@ -131,7 +131,8 @@ func (c *Catalogue) Reported(s *Sketch) *Sketch {
 // in good mail. For that, s must come from a Builder.
 func (c *Catalogue) ReportedFrom(s *Sketch, sender string) *Sketch {
 	var part *Marks
-	if c.Good.turn(); sender != "" {
+	c.Good.turn()
+	if sender != "" {
 		part = c.Good.withoutTemplate(&s.Marks, c.config.Seed.Owner(sender))
 	}
 	if part == nil {

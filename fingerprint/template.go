@@ -166,7 +166,8 @@ func layoutOf(text []usage, repeated usage) (l layout) {
 			if length > 2*l.longest {
 				l.first = l.repeated
 			}
-			if l.longest = max(l.longest, length); 2*length >= l.longest {
+			l.longest = max(l.longest, length)
+			if 2*length >= l.longest {
 				l.last = l.repeated
 			}
 		}

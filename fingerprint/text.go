@@ -185,7 +185,8 @@ func (r *reader) addRuns(wordy, digits, blanks uint64) int {
 		text := (*[shortWord]byte)(block.Folded[at:])
 		isLink := string(text[:4]) == "www." && (blanks<<1|1)&starts&-starts != 0
 		if own := digits & (ends&-ends - starts&-starts); own != 0 || n > shortWord || isLink {
-			if r.size, r.count = size, count; isLink {
+			r.size, r.count = size, count
+			if isLink {
 				return at
 			}
 			r.addRun(block.Folded[at:at+n], bits.OnesCount64(own))
@@ -280,7 +281,8 @@ func (r *reader) foreign(char rune) {
 func (r *reader) add(char rune) {
 	n := utf8.EncodeRune(r.space[r.n:], char)
 	r.kinds |= octets[r.space[r.n]]
-	if r.n += n; r.n >= wordSize {
+	r.n += n
+	if r.n >= wordSize {
 		r.full()
 	}
 }

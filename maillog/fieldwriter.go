@@ -198,7 +198,8 @@ func (w *fieldWriter) finding(f *policy.Finding, p *Privacy) {
 	}
 	part(w, "file", " ", p.appendFile(space[:0], f.File))
 	part(w, "place", " in ", f.Place)
-	if part(w, "detail", " (", f.Detail); f.Detail != "" && !w.json {
+	part(w, "detail", " (", f.Detail)
+	if f.Detail != "" && !w.json {
 		w.b = append(w.b, ')')
 	}
 	w.closeItem()

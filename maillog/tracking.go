@@ -92,7 +92,8 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		Duplicate: rec.Duplicate, ReleaseOf: rec.ReleaseOf, Given: s.address(rec.Given), MessageID: fieldtext.TrimMessageID(string(rec.MessageID)),
 	}
 	if rec.Hold == "" {
-		if s.outcome.HeaderFrom, _ = fieldtext.SplitFrom(rec.HeaderFrom); hashed && strings.Contains(s.outcome.HeaderFrom, "@") {
+		s.outcome.HeaderFrom, _ = fieldtext.SplitFrom(rec.HeaderFrom)
+		if hashed && strings.Contains(s.outcome.HeaderFrom, "@") {
 			s.outcome.HeaderFrom = "" // many programs repeat the address as the name
 		}
 	}
@@ -141,7 +142,8 @@ func addForecast(o *tracking.Outcome, rec *stream.Record) {
 		if to.Verdict != "" && to.Verdict != o.Verdict {
 			continue
 		}
-		if to.Verdict, to.Rule = o.Verdict, cmp.Or(own.Rule, own.Delay); to.Rule == o.Rule {
+		to.Verdict, to.Rule = o.Verdict, cmp.Or(own.Rule, own.Delay)
+		if to.Rule == o.Rule {
 			to.Verdict, to.Rule = "", ""
 		}
 	}

@@ -74,7 +74,8 @@ func (b *builder) removeAliases(aliases []*alias) (removed []*alias) {
 		r := b.resident(domain)
 		r.aliases = without(r.aliases)
 		for key, all := range r.into {
-			if r.into[key] = without(all); len(r.into[key]) == 0 {
+			r.into[key] = without(all)
+			if len(r.into[key]) == 0 {
 				delete(r.into, key)
 			}
 		}

@@ -234,7 +234,8 @@ func (j judge) settle(v *verdict, findings []*Finding, withShadow bool, c *Case)
 		if r.off || !j.concerns(f) || j.forgives(f.Rule) || r.shadow && !withShadow {
 			continue
 		}
-		if shadowed = shadowed || r.shadow; f.Class == NewSender {
+		shadowed = shadowed || r.shadow
+		if f.Class == NewSender {
 			isNew = f
 			continue
 		}
@@ -395,7 +396,8 @@ func thresholdGrains(threshold float64) tally.Grains {
 }
 
 func (j judge) disposition(v *verdict, findings []*Finding) Disposition {
-	if _, v.total = j.count(make([]tally.Line, 0, usualFindings), findings, true); v.total.Top >= 0 {
+	_, v.total = j.count(make([]tally.Line, 0, usualFindings), findings, true)
+	if v.total.Top >= 0 {
 		v.topped = findings[v.total.Top]
 	}
 	j.applyThresholds(v)

@@ -31,7 +31,8 @@ func (s *Snapshot) FindEntry(to Mailbox, o Origin, rule, level string) string {
 	}
 	if sc := s.Scope(to); sc != nil {
 		for _, l := range sc.lists {
-			if l = l.now(); l.level == level && sought.Listing() == Unlisted {
+			l = l.now()
+			if l.level == level && sought.Listing() == Unlisted {
 				sought.search(l)
 			}
 		}
@@ -67,7 +68,8 @@ func (s *Snapshot) findNaming(to Mailbox, o Origin, rule, level string) (found s
 		}
 	}
 	for _, l := range all {
-		if l = l.now(); l.level != level || l.allow == nil || found != "" {
+		l = l.now()
+		if l.level != level || l.allow == nil || found != "" {
 			continue
 		}
 		for _, a := range addresses {

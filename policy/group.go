@@ -151,7 +151,8 @@ func (s *Snapshot) findGroup(m Mailbox) (set *groupSet, first *knownGroup) {
 	if !s.hasGroups {
 		return nil, nil
 	}
-	if set = s.groupsOf(s.TenantOf(m.Domain)); set == nil {
+	set = s.groupsOf(s.TenantOf(m.Domain))
+	if set == nil {
 		return nil, nil
 	}
 	take := func(g *knownGroup) {
@@ -196,10 +197,12 @@ func (s *Snapshot) memberScope(set *groupSet, key memberKey) *Scope {
 		return sc
 	}
 	b := newBuilder(&Snapshot{byName: s.byName, opaques: s.opaques}, nil)
-	if sc = b.lay(key.base, set.tenant, key.group.place.own, key.group.path); key.own != nil {
+	sc = b.lay(key.base, set.tenant, key.group.place.own, key.group.path)
+	if key.own != nil {
 		sc = b.lay(sc, set.tenant, key.own.own, "mailboxes[]")
 	}
-	if sc = b.intern(sc); key.postmaster {
+	sc = b.intern(sc)
+	if key.postmaster {
 		sc = b.postmasterScope(sc)
 	}
 	set.mu.Lock()

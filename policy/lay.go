@@ -59,7 +59,8 @@ func (b *builder) lay(before *Scope, tenant string, level *Level, path string) *
 		sc.copies = *level.Copies
 	}
 	if level.SubjectMark != nil {
-		if sc.mark = *level.SubjectMark; strings.ContainsFunc(sc.mark, unicode.IsControl) {
+		sc.mark = *level.SubjectMark
+		if strings.ContainsFunc(sc.mark, unicode.IsControl) {
 			b.fail(path+"subject_mark", "must be one line without control characters")
 		}
 	}
@@ -77,7 +78,8 @@ func (b *builder) lay(before *Scope, tenant string, level *Level, path string) *
 	case AtSender:
 		sc.quarantine = atSender
 	default:
-		if sc.quarantine = b.target(level.Quarantine); sc.quarantine == nil {
+		sc.quarantine = b.target(level.Quarantine)
+		if sc.quarantine == nil {
 			b.fail(path+"quarantine", errNoRoute(level.Quarantine))
 		}
 	}
@@ -176,7 +178,8 @@ func (b *builder) layRule(r *rule, set RuleSetting, quarantine *Route, path stri
 		r.route = nil
 	}
 	if set.Route != "" {
-		if r.route = b.target(set.Route); r.route == nil {
+		r.route = b.target(set.Route)
+		if r.route == nil {
 			b.fail(path+".route", errNoRoute(set.Route))
 		}
 	}

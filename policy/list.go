@@ -87,7 +87,8 @@ func (l *List) Add(entry string) error {
 	}
 	if len(networks) == 0 {
 		before := len(l.senders)
-		if l.senders[sender] = true; len(l.senders) > before {
+		l.senders[sender] = true
+		if len(l.senders) > before {
 			l.addHash(sender)
 		}
 		return nil
@@ -113,7 +114,8 @@ func (l *List) Grow(n int) {
 	}
 	senders := make(map[string]bool, len(l.senders)+n)
 	maps.Copy(senders, l.senders)
-	if l.senders = senders; l.networks == nil {
+	l.senders = senders
+	if l.networks == nil {
 		l.networks = make(map[string]any)
 	}
 }

@@ -56,11 +56,13 @@ func ReadEntries(r io.Reader, add func(entry string) error) error {
 		if i := comment(line); i >= 0 {
 			line = line[:i]
 		}
-		if line = bytes.TrimSpace(line); len(line) == 0 {
+		line = bytes.TrimSpace(line)
+		if len(line) == 0 {
 			continue
 		}
 		if err := add(string(line)); err != nil {
-			if errs = append(errs, &LineError{n, err}); len(errs) >= maxLineErrors {
+			errs = append(errs, &LineError{n, err})
+			if len(errs) >= maxLineErrors {
 				break
 			}
 		}
@@ -80,7 +82,8 @@ func comment(line []byte) int {
 		if n < 0 {
 			return -1
 		}
-		if i += n; i == 0 || line[i-1] == ' ' || line[i-1] == '\t' {
+		i += n
+		if i == 0 || line[i-1] == ' ' || line[i-1] == '\t' {
 			return i
 		}
 	}
@@ -158,7 +161,8 @@ func rewriteEntry(entry string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if sender = quoteAmbiguous(sender); len(networks) == 0 {
+	sender = quoteAmbiguous(sender)
+	if len(networks) == 0 {
 		return sender, nil
 	}
 	var words []string

@@ -163,7 +163,8 @@ func unquote(s string) (string, bool) {
 			return "", false
 		}
 		if s[i] == '\\' {
-			if i++; i == len(s)-1 {
+			i++
+			if i == len(s)-1 {
 				return "", false
 			}
 		}

@@ -221,7 +221,8 @@ func (c *Case) mayBeAllowed(sc *Scope) bool {
 	s := SeekOrigin(c.Origin(), space[:0])
 	for _, l := range sc.lists {
 		l = l.now()
-		if s.search(l); s.Listing() == Blocked {
+		s.search(l)
+		if s.Listing() == Blocked {
 			return l.allow.mayExcept(c, &s.path)
 		}
 		if l.allow.namesSender(c, anySender) {

@@ -92,7 +92,8 @@ func (b *builder) addPostmasters() {
 		}
 	}
 	for _, a := range b.aliasOrder {
-		if a.scope = b.ofAddress(a.to); a.postmaster {
+		a.scope = b.ofAddress(a.to)
+		if a.postmaster {
 			a.scope = b.postmasterScope(a.scope)
 		}
 	}

@@ -42,7 +42,8 @@ var defaultDigest = []string{"08:00"}
 
 // lay lays the setting of a more specific level over d. own may be nil.
 func (d *Digest) lay(own *Digest) {
-	if d.To = ""; own == nil {
+	d.To = ""
+	if own == nil {
 		return
 	}
 	if own.At != nil {
@@ -121,7 +122,8 @@ func (s *Snapshot) InForce(owner string) Values {
 	m, err := ParseMailbox(owner)
 	member, above, isMember := Values{}, Values{}, false
 	if err == nil {
-		if member, above, isMember = s.memberValues(m); isMember {
+		member, above, isMember = s.memberValues(m)
+		if isMember {
 			v = member
 		}
 	}

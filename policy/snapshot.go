@@ -128,7 +128,8 @@ func (s *Snapshot) WithRuntime(settings *Settings) (*Snapshot, error) {
 	b := newBuilder(s.fork(), nil)
 	b.people, b.releaseWord, b.relay = settings.People, settings.ReleaseWord, relaying{}
 	b.incomplete, b.softened = settings.Incomplete, settings.Soft
-	if b.addRelay(&settings.Relay); len(b.errors) > 0 {
+	b.addRelay(&settings.Relay)
+	if len(b.errors) > 0 {
 		return nil, b.errors
 	}
 	return b.Snapshot, nil

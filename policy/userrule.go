@@ -449,7 +449,8 @@ func (c *Case) headers() func(string) []string {
 		values, ok := known[name]
 		if !ok && c.Header != nil {
 			for _, v := range c.Header(name) {
-				if values = append(values, strings.ToValidUTF8(v[:min(len(v), maxValue)], "")); len(values) == maxValues {
+				values = append(values, strings.ToValidUTF8(v[:min(len(v), maxValue)], ""))
+				if len(values) == maxValues {
 					break
 				}
 			}

@@ -57,7 +57,8 @@ func (b *backlog) add(name, address string, at time.Time) {
 	if b.boxes[name] == nil {
 		b.boxes[name] = new(box)
 	}
-	if b.boxes[name].add(at); address != "" {
+	b.boxes[name].add(at)
+	if address != "" {
 		b.boxes[name].address = address
 	}
 }

@@ -21,7 +21,8 @@ func sketchText(text string) (sketch uint64) {
 	var votes [64]int
 	words, before, hash := 0, uint64(0), fnv.New64a()
 	for word := range strings.FieldsSeq(text) {
-		if words++; words > mostWords {
+		words++
+		if words > mostWords {
 			break
 		}
 		hash.Reset()

@@ -115,7 +115,8 @@ func (d *Desk) listTracked(ctx context.Context, q Query) (Page, error) {
 	}
 	if strings.Contains(q.Rcpt, "@") {
 		one := d.of(d.Site.Mailbox(q.Rcpt))
-		if s.wants = one.wants; len(one.owners) == 1 {
+		s.wants = one.wants
+		if len(one.owners) == 1 {
 			s.rcpt = one.owners[0] // faster, and finds older mail
 		}
 	} else {
@@ -223,7 +224,8 @@ func (d *Desk) Get(ctx context.Context, mailbox, id string) (Held, error) {
 		if h.ID != id {
 			continue
 		}
-		if h = d.follow(ctx, h); h.ID != "" {
+		h = d.follow(ctx, h)
+		if h.ID != "" {
 			return d.withWarning(ctx, h), nil
 		}
 	}
@@ -299,7 +301,8 @@ func (d *Desk) look(ctx context.Context, s search) (l look, err error) {
 			}
 		}
 		seen += len(found.Mail)
-		if q.Next, l.since = found.Next, found.Since; q.Next == "" {
+		q.Next, l.since = found.Next, found.Since
+		if q.Next == "" {
 			break
 		}
 		l.short = s.most > 0 && (seen >= s.most || d.Now().Sub(began) >= lookTime)
@@ -346,7 +349,8 @@ func (r *rows) add(o *tracking.Outcome, place int) {
 	if !held && !delivered || !r.desk.isPresentOwners(h.Rcpt, cmp.Or(to.Tenant, o.Tenant), o.Time) {
 		return
 	}
-	if h.Rcpt = r.desk.Site.Mailbox(h.Rcpt); r.wants != nil && !r.wants(h.Rcpt) {
+	h.Rcpt = r.desk.Site.Mailbox(h.Rcpt)
+	if r.wants != nil && !r.wants(h.Rcpt) {
 		return
 	}
 	key := h.key()

@@ -75,7 +75,8 @@ func (c *contacts) heard(pod string) {
 func (c *contacts) missed(pod string) (known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, known = c.misses[pod]; known {
+	_, known = c.misses[pod]
+	if known {
 		c.misses[pod]++
 	}
 	return known

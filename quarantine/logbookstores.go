@@ -102,7 +102,8 @@ func (d *Desk) fetchFromStores(ctx context.Context, now time.Time) (whole bool, 
 		return false, fmt.Errorf("read what earlier digests have listed: %w", err)
 	}
 	// A page has vanished if a pod that did not answer has stored a longer copy meanwhile.
-	if whole = silent == nil && err == nil; whole {
+	whole = silent == nil && err == nil
+	if whole {
 		_ = d.objects().Delete(ctx, stale...) // the next round tries again
 	}
 	return whole, nil

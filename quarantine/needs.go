@@ -56,16 +56,20 @@ func needsOf(c Config) (n needs) {
 	n.signOuts, _ = c.Site.(backend.SignOuts)
 	n.requests, _ = c.Site.(backend.Requests)
 	var full bool
-	if n.site, full = c.Site.(backend.DeskSite); !full {
+	n.site, full = c.Site.(backend.DeskSite)
+	if !full {
 		n.site = plainSite{c.Site}
 	}
-	if n.records, full = c.Records.(fullRecords); !full {
+	n.records, full = c.Records.(fullRecords)
+	if !full {
 		n.records = plainRecords{c.Records}
 	}
-	if n.pods, full = c.Pods.(fullPods); !full {
+	n.pods, full = c.Pods.(fullPods)
+	if !full {
 		n.pods = plainPods{c.Pods}
 	}
-	if n.watcher, full = c.Site.(roundWatcher); !full {
+	n.watcher, full = c.Site.(roundWatcher)
+	if !full {
 		n.watcher = noWatcher{}
 	}
 	return n

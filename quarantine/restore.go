@@ -77,7 +77,8 @@ func (d *Desk) Restore(ctx context.Context, r Restoration) (Restored, error) {
 		if err != nil {
 			break
 		}
-		if done.Left, done.Next = done.Left-1, todo.prefix+id; why == "" {
+		done.Left, done.Next = done.Left-1, todo.prefix+id
+		if why == "" {
 			done.Restored++
 		} else {
 			done.Failed, done.Failures = done.Failed+1, append(done.Failures, Failure{id, why})
@@ -108,7 +109,8 @@ func (d *Desk) findChosen(_ context.Context, r *Restoration) (w workload, err er
 		}
 		seen[id], reached = true, reached || id == r.Next
 	}
-	if w.ids = w.ids[:min(w.count, MaxRestore)]; !reached {
+	w.ids = w.ids[:min(w.count, MaxRestore)]
+	if !reached {
 		return w, ErrAfter
 	}
 	return w, nil
@@ -141,7 +143,8 @@ func (d *Desk) findPeriod(ctx context.Context, r *Restoration) (w workload, err 
 		if (!t.IsWhole() || !d.access().Shelves.Covers(vault.OfAddresses(r.Mailbox), e.ID)) && d.isOthers(ctx, e, r.Mailbox) {
 			continue
 		}
-		if w.count++; len(w.ids) < MaxRestore {
+		w.count++
+		if len(w.ids) < MaxRestore {
 			w.ids = append(w.ids, e.ID)
 		}
 	}

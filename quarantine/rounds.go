@@ -201,7 +201,8 @@ func (d *Desk) round(ctx context.Context, now time.Time) (end ending) {
 	if err != nil && ctx.Err() == nil && !d.failing {
 		d.Log.Warn("no digests", "error", err)
 	}
-	if d.failing = err != nil; d.failing {
+	d.failing = err != nil
+	if d.failing {
 		return failed
 	}
 	return r.end

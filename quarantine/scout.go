@@ -101,11 +101,13 @@ func (r *round) fetchShare(ctx context.Context, pod string, since time.Time) *po
 		case s.HasFailed:
 			return nil
 		case s.Time.IsZero(), all.Next > 0 && !s.Time.Equal(all.Time):
-			if all, waited = new(podShare), waited+scoutPause; !pace.Sleep(ctx, scoutPause) {
+			all, waited = new(podShare), waited+scoutPause
+			if !pace.Sleep(ctx, scoutPause) {
 				return nil
 			}
 		default:
-			if s.Entries, all = append(all.Entries, s.Entries...), s; all.Next == 0 {
+			s.Entries, all = append(all.Entries, s.Entries...), s
+			if all.Next == 0 {
 				return all
 			}
 		}

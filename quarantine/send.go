@@ -128,7 +128,8 @@ func (r *round) send(ctx context.Context, g *digest) (done result) {
 		return done
 	}
 	var sent bool
-	if sent, done.deferred = r.deliverToReaders(ctx, g); !sent {
+	sent, done.deferred = r.deliverToReaders(ctx, g)
+	if !sent {
 		return done
 	}
 	if r.registers && unread == nil { // else the register would lose what it has

@@ -49,7 +49,8 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 	h.author.Proof, h.author.Unvouched = proofs[c.Proof], c.Unvouched
 	switch {
 	case e.Shelf == vault.Held:
-		if h.Reason = shown(c.Reason, reasonSize); h.Reason == "" {
+		h.Reason = shown(c.Reason, reasonSize)
+		if h.Reason == "" {
 			h.explain(findingsOf(c))
 		}
 	case e.Shelf == vault.Waiting:
@@ -59,7 +60,8 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 	default:
 		h.State = Copied
 	}
-	if h.Rcpt, h.standing = tenure.Place(names{d}, c.Mailbox, c.Filing()); h.IsStray() {
+	h.Rcpt, h.standing = tenure.Place(names{d}, c.Mailbox, c.Filing())
+	if h.IsStray() {
 		h.Holder = "former"
 	}
 	return h, !h.IsStray() && (h.Rcpt == c.Mailbox || h.Rcpt == d.Site.Mailbox(c.Mailbox))
@@ -143,7 +145,8 @@ func (d *Desk) isStoredFor(mailbox, id string) bool {
 // GetStored returns a mailbox's message on a shelf of the vault: "held", "copy" or "waiting". The error may be ErrGone
 // or one of the vault.
 func (d *Desk) GetStored(ctx context.Context, shelf, mailbox, id string) (Held, error) {
-	if mailbox = d.Site.Mailbox(mailbox); !d.isStoredFor(mailbox, id) {
+	mailbox = d.Site.Mailbox(mailbox)
+	if !d.isStoredFor(mailbox, id) {
 		return Held{}, ErrGone
 	}
 	e, err := d.access().Shelves.Get(ctx, id)

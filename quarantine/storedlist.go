@@ -26,7 +26,8 @@ func (d *Desk) listWithVault(ctx context.Context, q Query) (p Page, err error) {
 		return Page{}, ErrAfter
 	}
 	var tracked Page
-	if q.Shelf, q.After = cmp.Or(q.Shelf, string(vault.Held)), inTracking; q.Shelf == string(vault.Held) && q.Mail == "" && !q.onlyStrays() {
+	q.Shelf, q.After = cmp.Or(q.Shelf, string(vault.Held)), inTracking
+	if q.Shelf == string(vault.Held) && q.Mail == "" && !q.onlyStrays() {
 		if tracked, err = d.listTracked(ctx, q); err != nil {
 			return Page{}, err
 		}
@@ -82,7 +83,8 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 	}
 	ask := vault.Query{Shelf: vault.Shelf(q.Shelf), Since: q.Since, Until: q.Until, Next: next, Limit: size}
 	mailbox := d.onlyMailbox(&q)
-	if ask.Scope = d.scopeOfOwners(q.Owners); mailbox != "" {
+	ask.Scope = d.scopeOfOwners(q.Owners)
+	if mailbox != "" {
 		switch {
 		case !d.isOwned(mailbox, q.Owners):
 			return Page{}, nil

@@ -56,7 +56,8 @@ func (d *Desk) CarryOut(ctx context.Context, h Held, a Answer, changes []setting
 		if err != nil || done.State != Released {
 			return done, err
 		}
-		if a.Reply = done.Reply + a.Reply; done.Reply == sayBefore {
+		a.Reply = done.Reply + a.Reply
+		if done.Reply == sayBefore {
 			changes = changes[1:] // the release has its record
 		}
 	}

@@ -94,7 +94,8 @@ func (b *book) revert(steps []step, before []*entry, isArchived bool) {
 	for i, s := range slices.Backward(steps) {
 		e, back := before[i], step{key: s.key, vote: s.vote, record: s.record, removes: true}
 		if e != nil {
-			if back = (step{key: s.key, vote: e.vote, record: e.record}); e.record != nil {
+			back = (step{key: s.key, vote: e.vote, record: e.record})
+			if e.record != nil {
 				back.sealed = b.sealRecord(e.record)
 			}
 		}

@@ -66,7 +66,8 @@ func (b *book) Renew() {
 	if err != nil && !persist.IsStale(err) {
 		return // the memory reports it, and signals a change when it works again
 	}
-	if f.position = reading.Next; reading.IsWhole {
+	f.position = reading.Next
+	if reading.IsWhole {
 		b.room.frozen = 0 // there may be many that this pod had not seen
 	}
 	var changed []fingerprint.ID

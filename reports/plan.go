@@ -21,7 +21,8 @@ func (b *book) makePlan(by ballot) (p plan) {
 	found, known := b.findCampaigns(&by)
 	var own []*reported.Record
 	if by.mailbox != "" {
-		if own = b.records.OfPerson(by.mailbox); len(own) > 0 {
+		own = b.records.OfPerson(by.mailbox)
+		if len(own) > 0 {
 			by.usual = own[len(own)-1].Voter
 		}
 	}
@@ -177,13 +178,15 @@ func (b *book) planOpinion(p *plan, by *ballot, found []fingerprint.ID, known bo
 	}
 	// A gentle report never weakens one that rejects.
 	if same != nil && (r.Role == reported.User && slices.Equal(same.Campaigns, found) || by.Source == byGentle && !same.Gentle) {
-		if p.record, p.result = same, Repeated; by.Ham && !known {
+		p.record, p.result = same, Repeated
+		if by.Ham && !known {
 			p.result = Unknown
 		}
 		return
 	}
 	v := b.voteOn(p.campaign, *by)
-	if p.result = b.judgeVote(&v, known); p.campaign == 0 && r.Message == "" {
+	p.result = b.judgeVote(&v, known)
+	if p.campaign == 0 && r.Message == "" {
 		return // nothing could find it again
 	}
 	if b.isCancelled(&v) {

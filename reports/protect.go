@@ -57,7 +57,8 @@ func findDisguise(own []*reported.Record, service string) string {
 			break
 		}
 		if writer := reported.Hide(r.Author); !slices.Contains(writers, writer) {
-			if writers = append(writers, writer); len(writers) == mostDisguises {
+			writers = append(writers, writer)
+			if len(writers) == mostDisguises {
 				return writers[0]
 			}
 		}

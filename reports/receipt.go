@@ -166,7 +166,8 @@ func parseReceipt(id string, plain []byte) (*receipt, error) {
 			return nil, errForged
 		}
 		n := int(binary.BigEndian.Uint16(plain))
-		if plain = plain[2:]; len(plain) < n {
+		plain = plain[2:]
+		if len(plain) < n {
 			return nil, errForged
 		}
 		fields[i], plain = plain[:n], plain[n:]

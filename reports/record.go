@@ -104,11 +104,13 @@ func (d *Desk) draftRecord(r *Report) *reported.Record {
 	}
 	if r.User != "" {
 		domain := s.Domain
-		if draft.Role = reported.Staff; s.Staff == "" {
+		draft.Role = reported.Staff
+		if s.Staff == "" {
 			draft.Role, draft.Who = reported.User, x.Names.Mailbox(r.User)
 			domain = policy.DomainOf(draft.Who)
 		}
-		if draft.Tenant, _ = x.Names.TenantOf(domain); draft.Tenant == "" {
+		draft.Tenant, _ = x.Names.TenantOf(domain)
+		if draft.Tenant == "" {
 			draft.Domain = r.Tenant
 		}
 		from := r.address[strings.LastIndexByte(r.address, '@')+1:]

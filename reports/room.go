@@ -89,7 +89,8 @@ func (b *book) planRoom(kept *reported.Record) plan {
 			p.steps = append(p.steps, step{key: c.key, vote: e.vote, record: e.record, removes: true})
 		}
 	}
-	if b.planRemovals(&p); len(p.steps) > 0 {
+	b.planRemovals(&p)
+	if len(p.steps) > 0 {
 		p.result = Counted
 	}
 	return p

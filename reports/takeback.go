@@ -18,7 +18,8 @@ func takingOf(votes []vote) (t taking) {
 		if !v.accuses() {
 			continue
 		}
-		if t.text = t.text || !v.Source.isEvidence(); t.accused == nil {
+		t.text = t.text || !v.Source.isEvidence()
+		if t.accused == nil {
 			t.accused = map[fingerprint.Owner]bool{}
 		}
 		t.accused[v.Owner] = t.accused[v.Owner] || v.Source == byOperator

@@ -46,7 +46,8 @@ func (b *book) planRemovals(p *plan) {
 				if planned[key] || !e.bears(r) || b.isVoteNeeded(&e.vote, p.dropped) {
 					continue
 				}
-				if add(step{key: key, vote: e.vote, removes: true}); e.Source == byOperator && r.Owner == nil {
+				add(step{key: key, vote: e.vote, removes: true})
+				if e.Source == byOperator && r.Owner == nil {
 					for _, s := range b.planUnmarking(&e.vote) {
 						add(s)
 					}
@@ -72,7 +73,8 @@ func (d *Desk) recallFromVotes(r *Report) bool {
 	if like != nil {
 		id = cmp.Or(like.Campaigns...)
 		r.address, r.relayed, r.traced = like.Author, like.Relayed, !like.Claimed && !like.Bare
-		if r.author = like.Sender; r.traced {
+		r.author = like.Sender
+		if r.traced {
 			r.Domain = like.Sender
 		}
 	}

@@ -146,7 +146,8 @@ func (b *Book) clearBelow(changes []checked, byOperator bool) (cleared, left []c
 			s.endSessions(domain)
 		}
 	}
-	if s.passDomains(changes); len(s.changes) == 0 {
+	s.passDomains(changes)
+	if len(s.changes) == 0 {
 		return s.sorted(), changes
 	}
 	for _, c := range changes {

@@ -83,7 +83,8 @@ func (j *journal) readCheckpoint(ctx context.Context, all checkpoints) error {
 			return err
 		}
 		if missed.Count() == 0 {
-			if broken.replaced = i > 0; c.covered {
+			broken.replaced = i > 0
+			if c.covered {
 				if err := j.readCovered(ctx, c.version); err != nil {
 					return err
 				}

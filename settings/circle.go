@@ -25,7 +25,8 @@ func (b *Book) checkCircles(changes []checked, effects []lists.Effect) error {
 		}
 	}
 	for _, e := range effects {
-		if w.listed[e.Address] = e.After; e.After.Of != "" && e.After.Of != e.Before.Of {
+		w.listed[e.Address] = e.After
+		if e.After.Of != "" && e.After.Of != e.Before.Of {
 			added = append(added, checked{Change: Change{Name: e.Address}})
 		}
 	}

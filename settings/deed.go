@@ -162,7 +162,8 @@ func (x *deedIndex) put(owner string, d *deed) {
 	if x.byOwner == nil {
 		x.byOwner, x.doubted, x.open = map[string]*deed{}, map[string]*deed{}, map[string]*deed{}
 	}
-	if x.byOwner[owner] = d; len(d.Doubts) > 0 {
+	x.byOwner[owner] = d
+	if len(d.Doubts) > 0 {
 		x.doubted[owner] = d
 	}
 	if slices.ContainsFunc(d.Doubts, doubt.isOpen) {
@@ -217,7 +218,8 @@ func (b *Book) deedsBegan() (at int64, ok bool) {
 // tenantDeed returns the deed of a tenant, or the one that goes without saying. known is false for a name that no
 // record mentions.
 func (b *Book) tenantDeed(name string) (d *deed, known bool) {
-	if d = b.deeds.of(policy.TenantOwner + name); d != nil && name != "" {
+	d = b.deeds.of(policy.TenantOwner + name)
+	if d != nil && name != "" {
 		return d, true
 	}
 	r, _ := b.single(policy.TenantOwner+name, tenantNumber)
@@ -335,7 +337,8 @@ func (p people) TenureOf(tenant, owner string) (t tenure.Tenure) {
 	}
 	number, disputed := 0, false
 	if d := p.domainDeed(policy.DomainOf(owner)); d != nil {
-		if number, disputed = d.now().Number, d.now().Holder != own.now().Holder; !disputed {
+		number, disputed = d.now().Number, d.now().Holder != own.now().Holder
+		if !disputed {
 			for _, n := range d.broughtAlong() {
 				p.addSpans(&t, n)
 			}

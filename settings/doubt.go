@@ -48,12 +48,14 @@ func (d *deed) addDoubt(q doubt) {
 	q.From = d.findStart()
 	at := len(d.Doubts)
 	if at > 0 {
-		if q.At = max(q.At, d.Doubts[at-1].At+1); d.Doubts[at-1].Vacant {
+		q.At = max(q.At, d.Doubts[at-1].At+1)
+		if d.Doubts[at-1].Vacant {
 			at--
 			q.From, d.Doubts[at].At = d.Doubts[at].From, q.At+1
 		}
 	}
-	if d.Doubts = slices.Insert(d.Doubts, at, q); len(d.Doubts) > maxDoubts {
+	d.Doubts = slices.Insert(d.Doubts, at, q)
+	if len(d.Doubts) > maxDoubts {
 		d.Doubts[1].From = d.findStartBefore(1)
 		d.Doubts = d.Doubts[1:]
 	}
@@ -110,7 +112,8 @@ func (d *deed) settle(since int64) {
 			d.Renames = appendLatest(d.Renames, tenure.Rename{Start: start, End: q.End, Tenant: q.Tenant, To: q.New.To, Number: q.New.Number})
 		}
 	}
-	if d.Kept = new(d.findStartBefore(len(d.Doubts))); d.Kept.Number == d.now().Number {
+	d.Kept = new(d.findStartBefore(len(d.Doubts)))
+	if d.Kept.Number == d.now().Number {
 		d.Kept = nil
 	}
 }

@@ -54,7 +54,8 @@ func (p people) FollowFile(ctx context.Context) []tenure.Passage {
 		names: map[string]string{}, held: map[string][]string{}, holders: map[string]string{}, renamed: map[string]bool{},
 		carried: map[recordKey]checked{}, chosen: map[string]bool{},
 	}
-	if f.first = f.before[policy.Everybody] == nil; f.first {
+	f.first = f.before[policy.Everybody] == nil
+	if f.first {
 		f.begin()
 	}
 	for owner, d := range f.before {
@@ -404,7 +405,8 @@ func (f *following) nameOf(holder string) string {
 func (f *following) move(domain string, d *deed, holder string) {
 	claim := recordKey{domain, domainNumber, ""}
 	_, ended := f.changes[claim]
-	if f.removeDomain(domain); !ended {
+	f.removeDomain(domain)
+	if !ended {
 		delete(f.changes, claim)
 	}
 	for i, e := range slices.Backward(d.Eras[:len(d.Eras)-1]) {

@@ -254,7 +254,8 @@ func (j *journal) keepUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if j.read = began; j.passed == (passedChanges{}) {
+	j.read = began
+	if j.passed == (passedChanges{}) {
 		j.skipped = nil
 	}
 	if passed := there[:len(there)-countAfter(there, checkpoints.at(0))]; j.broken.Count()+missed.Count() > 0 || !b.knowsAll(passed) {

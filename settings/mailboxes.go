@@ -60,7 +60,8 @@ func LDAPChanges(owner, text string) (all []Change) {
 			n--
 		}
 		all = append(all, Change{Owner: owner, Kind: LDAP, Value: text[:n]})
-		if text = text[n:]; i > 0 {
+		text = text[n:]
+		if i > 0 {
 			all[i].Name = strconv.Itoa(i + 1)
 		}
 	}

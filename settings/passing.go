@@ -42,7 +42,8 @@ func (s *clearing) passDomains(changes []checked) {
 		if made != nil {
 			holder = made.now().Holder
 		}
-		if s.index = c.index; holder == d.now().Holder {
+		s.index = c.index
+		if holder == d.now().Holder {
 			d = d.edit()
 			d.Left = false
 			s.resumeSessions(c.Owner, holder)
@@ -57,7 +58,8 @@ func (s *clearing) passDomains(changes []checked) {
 // followAlias notes where people make an address lead. If they remove the alias, that is where the file says, or
 // nowhere: a deed that still named the old mailbox would take a later alias to it for the same one.
 func (s *clearing) followAlias(alias, to string) {
-	if to = cmp.Or(to, s.book.fileAlias(alias)); to == "" {
+	to = cmp.Or(to, s.book.fileAlias(alias))
+	if to == "" {
 		if d := s.book.mailboxDeed(alias); d.Lent == 0 && d.To == "" {
 			return
 		}

@@ -191,7 +191,8 @@ func (l *claimLocks) try(owners []string, released chan struct{}) (busy chan str
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, owner := range owners {
-		if busy = l.held[owner]; busy != nil {
+		busy = l.held[owner]
+		if busy != nil {
 			return busy
 		}
 	}

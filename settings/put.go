@@ -197,7 +197,8 @@ func (b *Book) haveRoom(changes []checked) error {
 			all := recordsOf(&b.memory, c.Owner)
 			more[c.Owner] = all.count() - all.accesses()
 		}
-		if more[c.Owner]++; more[c.Owner] > maxRecords {
+		more[c.Owner]++
+		if more[c.Owner] > maxRecords {
 			return at(c.index, invalid("owner", fmt.Sprintf("a mailbox can have %d changes in 90 days; list domains instead of addresses", maxRecords)))
 		}
 	}
@@ -220,7 +221,8 @@ func (b *Book) newVersion(lists ...[]checked) version {
 	for _, changes := range lists {
 		n += int64(len(changes))
 		for i, c := range changes {
-			if after = max(after, c.replaces); i == 0 || c.Owner != changes[i-1].Owner {
+			after = max(after, c.replaces)
+			if i == 0 || c.Owner != changes[i-1].Owner {
 				after = max(after, b.findContestEnd(c.Owner), b.heldSince(c.Owner))
 			}
 		}

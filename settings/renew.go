@@ -167,7 +167,8 @@ func (b *Book) regionOf(v *view, dirty map[string]bool, changes []checked) *regi
 		domain := policy.DomainOf(owner)
 		holder := v.snapshot.TenantOf(domain)
 		claimant, _, _ := b.Claim(domain)
-		if claimant = cmp.Or(claims[domain], claimant); claimant != "" && exists(claimant) && v.file.refuses(domain, claimant) == "" {
+		claimant = cmp.Or(claims[domain], claimant)
+		if claimant != "" && exists(claimant) && v.file.refuses(domain, claimant) == "" {
 			tenants[claimant], gained[domain] = tenants[claimant] || routes, claimant
 			if !slices.Contains(v.snapshot.DomainsOf(holder), domain) {
 				continue // nobody had it, or only by "*"
@@ -192,7 +193,8 @@ func (b *Book) regionOf(v *view, dirty map[string]bool, changes []checked) *regi
 	for owner := range dirty {
 		r.owners[owner] = true
 	}
-	if r.rerouted = tenants; slices.ContainsFunc(r.names, v.isShared) {
+	r.rerouted = tenants
+	if slices.ContainsFunc(r.names, v.isShared) {
 		return nil
 	}
 	return r

@@ -79,7 +79,8 @@ var errTooFew = errors.New("there are too few stores")
 // other writes go on for up to 30 s, so the caller must not change data afterwards. After an error, any
 // of the stores may have the object.
 func (s Set) Put(ctx context.Context, name string, data []byte, need int) error {
-	if need = max(need, 1); need > len(s.stores) {
+	need = max(need, 1)
+	if need > len(s.stores) {
 		return errTooFew
 	}
 	writes, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -96,10 +97,12 @@ func (s Set) Put(ctx context.Context, name string, data []byte, need int) error 
 	errs := make([]error, len(s.stores))
 	for left := len(s.stores) - 1; left >= 0; left-- {
 		r := <-results
-		if errs[r.store] = r.err; r.err != nil {
+		errs[r.store] = r.err
+		if r.err != nil {
 			continue
 		}
-		if need--; need > 0 {
+		need--
+		if need > 0 {
 			continue
 		}
 		if left == 0 {
@@ -142,7 +145,8 @@ func (s Set) Get(ctx context.Context, name string, open func(data []byte) error)
 				data, err := s.stores[i].Get(ctx, name)
 				results <- result{i, data, err}
 			})
-			if asked++; asked < len(s.stores) {
+			asked++
+			if asked < len(s.stores) {
 				late = time.After(nextStoreAfter)
 			}
 		}

@@ -135,7 +135,8 @@ func (tx *transaction) putOff(a *ask, c policy.Case) (d policy.Disposition, ok b
 	}
 	c.Author.Unvouched = !AwaitsAuthor(tx.run)
 	tx.awaitAuthor(a, &c)
-	if d = tx.decideCase(&c); d.Refuses() {
+	d = tx.decideCase(&c)
+	if d.Refuses() {
 		return d, false
 	}
 	a.putOff, a.against = true, slices.Clone(c.Findings)

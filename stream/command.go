@@ -43,7 +43,8 @@ func (s *session) command(line []byte) {
 
 // replyIdle replies to a command that does not lead to a message, such as NOOP, and counts it.
 func (s *session) replyIdle(r wire.Reply) {
-	if s.idle++; s.idle > s.setup.Limits.IdleCommands {
+	s.idle++
+	if s.idle > s.setup.Limits.IdleCommands {
 		s.hangUp(s.closeFor(cutIdleCommands))
 		return
 	}

@@ -40,7 +40,8 @@ func (tx *transaction) consult(stage policy.Stage) {
 		return
 	}
 	if tx.findWelcomes(from.Sender) {
-		if tx.decideEach(stage); !tx.needsAnswer(stage) {
+		tx.decideEach(stage)
+		if !tx.needsAnswer(stage) {
 			return
 		}
 	}
@@ -48,7 +49,8 @@ func (tx *transaction) consult(stage policy.Stage) {
 		return
 	}
 	if tx.lookUpReleases(stage) { // an answer may be all that the message was held for
-		if tx.decideEach(stage); !tx.needsAnswer(stage) {
+		tx.decideEach(stage)
+		if !tx.needsAnswer(stage) {
 			return
 		}
 	}

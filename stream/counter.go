@@ -42,7 +42,8 @@ func (c *counter) leave(a netip.Addr, exempt bool) {
 	if exempt {
 		return
 	}
-	if c.perAddress[a]--; c.perAddress[a] <= 0 {
+	c.perAddress[a]--
+	if c.perAddress[a] <= 0 {
 		delete(c.perAddress, a)
 	}
 }

@@ -81,7 +81,8 @@ func (tx *transaction) serverOf(rt *policy.Route, mail wire.Mail) Destination {
 	if rt != tx.route {
 		return server
 	}
-	if tx.delivery = server; tx.setup.Wrap != nil {
+	tx.delivery = server
+	if tx.setup.Wrap != nil {
 		return tx.setup.Wrap(tx.parcel(rt), server)
 	}
 	return server

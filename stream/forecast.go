@@ -14,7 +14,8 @@ import (
 // noteForecastAtRCPT keeps what policy has forecast for the recipient in the Case c.
 func (r *recipient) noteForecastAtRCPT(c *policy.Case) {
 	r.early.Delay = c.Forecast.Delay
-	if r.spared = c.Forecast.Action.Reply() != 2; r.spared {
+	r.spared = c.Forecast.Action.Reply() != 2
+	if r.spared {
 		r.against = slices.Clone(c.Findings)
 	}
 }

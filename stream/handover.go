@@ -45,7 +45,8 @@ func (tx *transaction) newHandOver() *handOver {
 // Open implements upstream.Leg.
 func (h *handOver) Open(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error) {
 	h.Close()
-	if h.conn = h.server.connectOwn(&Listener{provenance: h.provenance}, h.peer, h.local); h.conn == nil {
+	h.conn = h.server.connectOwn(&Listener{provenance: h.provenance}, h.peer, h.local)
+	if h.conn == nil {
 		return nil, errHandOver
 	}
 	defer h.conn.closeWith(ctx)()
@@ -70,7 +71,8 @@ func (h *handOver) Add(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error
 	}
 	replies := make([]wire.Reply, len(to))
 	for i := range replies {
-		if replies[i], commands = h.conn.ask(commands), nil; replies[i].Class() == 2 {
+		replies[i], commands = h.conn.ask(commands), nil
+		if replies[i].Class() == 2 {
 			h.accepted++
 		}
 	}

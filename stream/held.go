@@ -108,7 +108,8 @@ func (tx *transaction) lookUpReleases(stage policy.Stage) (changed bool) {
 			// A release of a later version also begins with holdV1, but may be for another header.
 			key, released = holdV1, p.Released(to, holdV1) && !p.Released(to, holdV1+holdVersion[:1])
 		}
-		if released = released && !tx.hasNewVirus(stage, r, key); released != r.released {
+		released = released && !tx.hasNewVirus(stage, r, key)
+		if released != r.released {
 			r.released, changed = released, true
 		}
 	}

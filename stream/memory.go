@@ -238,7 +238,8 @@ func (m *memory[V]) lookupIn(notes prefetched, subject Subject) (v V, known bool
 	shared, ok := notes.get(m.notes, m.kind, subject)
 	text := string(shared)
 	if !ok {
-		if text = m.findSpare(subject); text == "" {
+		text = m.findSpare(subject)
+		if text == "" {
 			return v, false
 		}
 	}
@@ -274,7 +275,8 @@ func (m *memory[V]) uncount(e *list.Element) {
 	if gone.text != "" {
 		m.spares.Add(-1)
 	}
-	if m.perNet[gone.net]--; m.perNet[gone.net] <= 0 {
+	m.perNet[gone.net]--
+	if m.perNet[gone.net] <= 0 {
 		delete(m.perNet, gone.net)
 	}
 }

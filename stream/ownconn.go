@@ -64,7 +64,8 @@ func (c *ownConn) closeWith(ctx context.Context) (stop func() bool) {
 // begin reads the greeting, and sends EHLO and MAIL. It returns the first refusal, or else the reply to MAIL.
 func (c *ownConn) begin(helo string, mail wire.Mail) (r wire.Reply) {
 	for _, line := range [][]byte{nil /* the greeting comes first */, []byte("EHLO " + helo + "\r\n"), mail.AppendTo(nil, ownExtensions)} {
-		if r = c.ask(line); r.Class() >= 4 {
+		r = c.ask(line)
+		if r.Class() >= 4 {
 			break
 		}
 	}
@@ -125,7 +126,8 @@ func (c *ownConn) sendContent(content io.Reader, counted bool) (wire.Reply, erro
 	}
 	var failed error
 	c.writing.Go(func() {
-		if failed = c.writeData(content); failed != nil {
+		failed = c.writeData(content)
+		if failed != nil {
 			c.Close()
 		}
 	})

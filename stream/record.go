@@ -163,7 +163,8 @@ func (tx *transaction) makeRecord() *Record {
 	if tx.route != nil {
 		r.Tenant, r.Route = tx.tenant, tx.route.Name
 	}
-	if r.Upstream = e.upstream; r.Upstream == "" && tx.dest != nil {
+	r.Upstream = e.upstream
+	if r.Upstream == "" && tx.dest != nil {
 		r.Upstream = tx.dest.Address()
 	}
 	if tx.delivery != nil && tx.delivery.Address() == r.Upstream {
@@ -287,7 +288,8 @@ func (tx *transaction) recordAbout(r *Record) {
 func (tx *transaction) countFindings(r *Record) {
 	to := cmp.Or(tx.ended.to, &recipient{})
 	c := tx.caseFor(policy.AtEnd, to.scope)
-	if c.Route, c.Personal = tx.route, to.personal; r.About == nil {
+	c.Route, c.Personal = tx.route, to.personal
+	if r.About == nil {
 		tx.setup.Policy.CountFor(&c, r.Findings)
 		return
 	}

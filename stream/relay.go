@@ -120,7 +120,8 @@ func (*relaySession) findClient(tx *transaction) {
 	var forwarders []*policy.RelayClient // of other tenants: the message decides (checkOtherTenant)
 	if tenant, ours := dnsname.FindNearest(tx.mail.From.Domain(), tx.setup.Policy.HolderOf); ours {
 		forwarders = slices.DeleteFunc(slices.Clone(found), func(c *policy.RelayClient) bool { return c.Tenant == tenant || !tx.forwards(c) })
-		if found = slices.DeleteFunc(found, func(c *policy.RelayClient) bool { return c.Tenant != tenant }); len(found) == 0 {
+		found = slices.DeleteFunc(found, func(c *policy.RelayClient) bool { return c.Tenant != tenant })
+		if len(found) == 0 {
 			found, forwarders = forwarders, nil
 		}
 		if len(found) == 0 {

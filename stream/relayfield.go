@@ -47,14 +47,16 @@ func (f *secretFilter) pass(p []byte) (left []byte) {
 			if n < 0 {
 				n = len(p)
 			}
-			if f.begin, p = append(f.begin, p[:n]...), p[n:]; len(p) == 0 && len(f.begin) <= longestName {
+			f.begin, p = append(f.begin, p[:n]...), p[n:]
+			if len(p) == 0 && len(f.begin) <= longestName {
 				break
 			}
 			f.judgeLine(bytes.HasPrefix(p, []byte(":")))
 			left = append(left, f.flush()...)
 		}
 		n := bytes.IndexByte(p, '\n') + 1
-		if f.inLine = n == 0; f.inLine {
+		f.inLine = n == 0
+		if f.inLine {
 			n = len(p)
 		}
 		if !f.dropping {
@@ -80,7 +82,8 @@ func isFolded(line []byte) bool { return len(line) > 0 && (line[0] == ' ' || lin
 // flush returns what pass has kept, unless it belongs to a removed field. It is valid until the next call of pass.
 func (f *secretFilter) flush() []byte {
 	kept := f.begin
-	if f.begin = f.begin[:0]; f.dropping && (isFolded(kept) || f.isSecret(bytes.TrimRight(kept, " \t"))) {
+	f.begin = f.begin[:0]
+	if f.dropping && (isFolded(kept) || f.isSecret(bytes.TrimRight(kept, " \t"))) {
 		return nil
 	}
 	return kept

@@ -53,7 +53,8 @@ type headerWatch struct {
 func (w *headerWatch) scan(p []byte) {
 	for line := range bytes.Lines(p) {
 		w.n += copy(w.line[w.n:], line)
-		if w.seen = w.seen || isGuardedField(w.line[:w.n]); line[len(line)-1] == '\n' {
+		w.seen = w.seen || isGuardedField(w.line[:w.n])
+		if line[len(line)-1] == '\n' {
 			w.n = 0
 		}
 	}

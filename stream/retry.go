@@ -57,7 +57,8 @@ func (tx *transaction) identify() {
 		tenant = outgoingNotes + tenant
 	}
 	tx.message.claim.identity = identity{tenant, tx.session.net, tx.sumMessage(), tx.findOrigin(), tx.senderKey()}
-	if tx.message.claim.known = m.facts.hasMessageID; tx.message.claim.known {
+	tx.message.claim.known = m.facts.hasMessageID
+	if tx.message.claim.known {
 		tx.message.claim.subject = tx.exactTransaction()
 	}
 }

@@ -76,7 +76,8 @@ func (s *Server) Send(ctx context.Context, m Sending) ([]wire.Reply, error) {
 	replies := make([]wire.Reply, len(m.To))
 	var accepted []wire.Path // as in transaction.to, unless two are aliases of one mailbox
 	for i, to := range m.To {
-		if replies[i] = c.ask(to.AppendTo(nil, ownExtensions)); replies[i].Class() == 2 {
+		replies[i] = c.ask(to.AppendTo(nil, ownExtensions))
+		if replies[i].Class() == 2 {
 			accepted = append(accepted, to.To)
 		}
 	}
@@ -141,7 +142,8 @@ func (m *Sending) report(tx *transaction) {
 
 // describe records no key for a release: the vault lists the message, and can erase it.
 func (m *Sending) describe(tx *transaction, r *Record) {
-	if r.Given = m.Given; m.Released {
+	r.Given = m.Given
+	if m.Released {
 		r.ReleaseOf = m.Waited
 	} else if m.Waited != "" {
 		r.Findings = append(r.Findings, policy.Finding{Module: "spool", Rule: RuleWaited, Detail: m.Waited})

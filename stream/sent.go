@@ -48,7 +48,8 @@ func (tx *transaction) recordClient(r *Record) {
 		return
 	}
 	p := tx.session.info.Provenance
-	if r.Relay = p.Client; tx.route == nil {
+	r.Relay = p.Client
+	if tx.route == nil {
 		r.Tenant = p.Tenant
 	}
 }

@@ -129,7 +129,8 @@ func (tx *transaction) takeTurns(asks []ask) {
 
 // countWait sets a recipient's wait, and counts this attempt in its notes.
 func (tx *transaction) countWait(notes prefetched, batch *noteBatch, a *ask) {
-	if a.wait, a.waitFrom = tx.findWait(notes, a); a.waitFrom == noNote {
+	a.wait, a.waitFrom = tx.findWait(notes, a)
+	if a.waitFrom == noNote {
 		return
 	}
 	if a.wait.hold != "" && tx.setup.Policy.Released(mailbox(a.given), a.wait.hold) {

@@ -92,7 +92,8 @@ func (s *session) mailFrom(arg []byte) {
 
 // begin opens the transaction. The modules begin to look up the reverse-path.
 func (tx *transaction) begin(s *session, m wire.Mail) {
-	if s.serial++; s.serial == 1 && s.isPublic() {
+	s.serial++
+	if s.serial == 1 && s.isPublic() {
 		s.server.balancers.count(s.info.Peer.Addr(), s.server.Log)
 	}
 	tx.session, tx.open, tx.setup = s, true, s.setup

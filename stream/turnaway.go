@@ -87,7 +87,8 @@ func (s *session) turnAway(refusal wire.Reply) {
 	if !s.listen.Implicit {
 		_, _ = s.conn.Write(refusal.With(s.net).AppendTo(nil))
 	}
-	if s.cut = cutSessions; refusal == wire.ReplyTooMuch {
+	s.cut = cutSessions
+	if refusal == wire.ReplyTooMuch {
 		s.cut = cutSessionsPerAddress
 	}
 	s.recordCut()

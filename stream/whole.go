@@ -91,7 +91,8 @@ func (tx *transaction) holdWhole(p []byte) {
 	tx.scan([][]byte{p})
 	m.header.scan(p)
 	for m.state == holding {
-		if p = p[m.window.add(p):]; len(p) == 0 {
+		p = p[m.window.add(p):]
+		if len(p) == 0 {
 			break
 		}
 		if !tx.addRoom(conn.ChunkSize) {

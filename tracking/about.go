@@ -66,7 +66,8 @@ func (o *Outcome) takeAbout() {
 		var i, recipients int
 		var text string
 		_, err := fmt.Sscanf(o.Findings[last].Detail, aboutFormat, &i, &recipients, &text)
-		if o.Findings = o.Findings[:last]; err != nil {
+		o.Findings = o.Findings[:last]
+		if err != nil {
 			continue
 		}
 		if o.About == nil {

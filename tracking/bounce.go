@@ -30,7 +30,8 @@ func ParseQuery(text string, now time.Time) (q Query) {
 		q.Words = append(q.Words, word)
 	}
 	period := mailquery.Time.Near
-	if q.Addresses = t.Addresses; t.Form == mailquery.Bounce && len(t.Addresses) > 0 {
+	q.Addresses = t.Addresses
+	if t.Form == mailquery.Bounce && len(t.Addresses) > 0 {
 		q.Addresses, q.Rcpt, period = nil, t.Addresses[0], mailquery.Time.Around
 	}
 	if t.Span != (mailquery.Period{}) {

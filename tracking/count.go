@@ -42,7 +42,8 @@ func (r *Result) addCounts(a *answer) {
 			r.Forecasts[e] += a.Forecasts[i]
 		}
 	}
-	if r.addShown(a); a.CountedSince != 0 {
+	r.addShown(a)
+	if a.CountedSince != 0 {
 		r.limitCounts(time.UnixMilli(a.CountedSince))
 	}
 }

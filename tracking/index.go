@@ -49,7 +49,8 @@ func (t *tidier) indexObject(ctx context.Context, in folder, o *object) error {
 	if err != nil {
 		return err
 	}
-	if s = extractHeld(&s, o.serial); s.count > 0 {
+	s = extractHeld(&s, o.serial)
+	if s.count > 0 {
 		if err := t.own.Put(ctx, in.nameWhole(&s), s.octets, 1); err != nil {
 			return err
 		}

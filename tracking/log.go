@@ -217,7 +217,8 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	}
 	sortPods(result.Pods)
 	if l.archive != nil {
-		if m.keys = l.archive.findKeys(m); q.Count {
+		m.keys = l.archive.findKeys(m)
+		if q.Count {
 			stored, whole := l.archive.count(ctx, m, result.CountedSince, searched, &l.ring.config)
 			result.addCounts(stored)
 			steps = append(steps, stored.Steps)
@@ -229,12 +230,14 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 			remembered = l.archive.findBeginning(ctx, m, result.Pods, l.ring.config.Now())
 		}
 	}
-	if result.Since = time.UnixMilli(max(m.since, remembered)); found.floor != nil {
+	result.Since = time.UnixMilli(max(m.since, remembered))
+	if found.floor != nil {
 		result.Since = time.UnixMilli(max(found.floor.at, remembered))
 		result.Unfinished = result.Unfinished || *found.floor == position{at: found.depthEnd}
 	}
 	result.Mail, result.Next = found.mail, found.next()
-	if result.countOnce(steps); q.Attempts {
+	result.countOnce(steps)
+	if q.Attempts {
 		for i := range result.Mail {
 			result.Mail[i].Steps = m.stepper.listSteps(&result.Mail[i], found.positions[i].id)
 		}
@@ -296,7 +299,8 @@ func (l *Log) Get(ctx context.Context, id string, owners ...string) (*Outcome, [
 			found.Pods = append(found.Pods, podsOf(namesOf(l.archive.Stores))...)
 		}
 		pods = joinPods(pods, found.Pods)
-		if q.Next = found.Next; err != nil || q.Next == "" {
+		q.Next = found.Next
+		if err != nil || q.Next == "" {
 			return nil, pods
 		}
 	}

@@ -100,7 +100,8 @@ func newMatcher(q *Query, h []*hasher) (*matcher, error) {
 			m.words = append(m.words, cmp.Or(casefold.String(w), noWord))
 		}
 	}
-	if m.subject, m.notSubject = mailquery.ReadSubject(q.Subject), mailquery.ReadSubject(q.NotSubject); m.subject != nil {
+	m.subject, m.notSubject = mailquery.ReadSubject(q.Subject), mailquery.ReadSubject(q.NotSubject)
+	if m.subject != nil {
 		m.subjectNeedles = m.subject.Needles()
 	}
 	if len(m.ids) <= mostIDNeedles {

@@ -80,7 +80,8 @@ func (p *encoder) relay(o *Outcome, to []Recipient) {
 // takeRelay moves the facts of outgoing mail from the findings of a decoded entry to their fields. An earlier version that
 // rewrites the entry may drop the last ones.
 func (o *Outcome) takeRelay() {
-	if o.Relay = (Relay{}); !o.IsOutgoing() {
+	o.Relay = (Relay{})
+	if !o.IsOutgoing() {
 		return
 	}
 	first := slices.IndexFunc(o.Findings, func(f Finding) bool { return f.Module == relayModule })

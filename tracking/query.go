@@ -108,7 +108,8 @@ func ReadQuery(form url.Values, now time.Time) (Query, error) {
 	case "shadow":
 		q.Verdict, q.Shadow = "", true
 	}
-	if q.Would = Ending(form.Get("would")); q.Would != "" && !slices.Contains(Endings[:], q.Would) {
+	q.Would = Ending(form.Get("would"))
+	if q.Would != "" && !slices.Contains(Endings[:], q.Would) {
 		return Query{}, &FieldError{"would", "write delivered, marked, held, waiting or refused"}
 	}
 	for word := range strings.SplitSeq(strings.Join(form["shown"], ","), ",") {

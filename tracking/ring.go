@@ -263,7 +263,8 @@ func (r *Ring) search(ctx context.Context, q *Query) (*answer, error) {
 		}
 	}
 	a := f.answer()
-	if a.Since = since; m.series == heldMail {
+	a.Since = since
+	if m.series == heldMail {
 		a.Repeated = r.held.findRepeats(f.mail)
 	}
 	return a, nil

@@ -150,7 +150,8 @@ func (f *finder) inspect(r *decoder) {
 	if len(f.ids) > 0 && !f.hasID(r.id) || !r.body() || !f.admit(o) {
 		return
 	}
-	if f.hideErased(o); !f.match(o) || f.hold && o.Hold == "" {
+	f.hideErased(o)
+	if !f.match(o) || f.hold && o.Hold == "" {
 		return
 	}
 	before, keeps := len(f.steps), counts && f.takesSteps()

@@ -74,7 +74,8 @@ func (s segment) filter(from int, serial int64, keep func(entry []byte) bool) se
 		}
 		delta, _ := binary.Varint(e)
 		at := s.base + delta
-		if f.count++; f.count == 1 {
+		f.count++
+		if f.count == 1 {
 			f.first, f.last = at, at
 		}
 		f.first, f.last = min(f.first, at), max(f.last, at)

@@ -97,7 +97,8 @@ func (t *tidier) survey(ctx context.Context) error {
 			case classUngrouped:
 				t.touch(o.folder)
 			case classPart, classSmall:
-				if small[o.folder]++; small[o.folder] > 1 || o.class == classPart {
+				small[o.folder]++
+				if small[o.folder] > 1 || o.class == classPart {
 					t.touch(o.folder)
 				}
 			}

@@ -37,7 +37,8 @@ func Union(limit int, results ...Result) (all Result) {
 		all.Shadowed, all.Uncounted = all.Shadowed+r.Shadowed, all.Uncounted || r.Uncounted
 		all.Pods = joinPods(all.Pods, r.Pods)
 	}
-	if p.cut(); len(p.positions) > p.limit {
+	p.cut()
+	if len(p.positions) > p.limit {
 		p.raise(p.positions[p.limit-1])
 		p.cut()
 		all.Since, all.Unfinished = p.mail[p.limit-1].Time, false

@@ -49,7 +49,8 @@ func (p *encoder) withheld(all []withholding, recipients int) {
 func (o *Outcome) takeWithheld() {
 	for last := len(o.Findings) - 1; last >= 0 && o.Findings[last].Module == withheldModule; last-- {
 		fields := strings.Fields(o.Findings[last].Detail) // fmt.Sscanf would be an eighth of a digest's cost
-		if o.Findings = o.Findings[:last]; len(fields) != 4 || fields[2] != strconv.Itoa(len(o.To)) {
+		o.Findings = o.Findings[:last]
+		if len(fields) != 4 || fields[2] != strconv.Itoa(len(o.To)) {
 			continue
 		}
 		points, err := strconv.ParseInt(fields[0], 10, 64)

@@ -161,7 +161,8 @@ func (c *checkConfigCommand) connect(a *app, l *assemble.Loaded) error {
 			return err
 		}
 		r := storewatch.Report(a.ctx, s)
-		if show(r, r.Works); r.Works {
+		show(r, r.Works)
+		if r.Works {
 			stores = append(stores, s)
 		}
 	}

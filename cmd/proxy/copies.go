@@ -27,7 +27,8 @@ func (f copiesFlags) newSearch(a *app, admin adminFlags, id string) (s copies.Se
 		return s, fmt.Errorf("--within: %w", err)
 	}
 	if f.Tenant != nil {
-		if s.Tenant = strings.TrimSpace(*f.Tenant); s.Tenant == "" { // an unset variable must not widen a move
+		s.Tenant = strings.TrimSpace(*f.Tenant)
+		if s.Tenant == "" { // an unset variable must not widen a move
 			return s, errors.New(`--tenant needs a name, or "tenant:" for the main organisation`)
 		}
 	}

@@ -82,7 +82,8 @@ func (f *heldFlags) find(a *app, id string) (found heldList, err error) {
 		if len(rows) > 0 && rows[0].Where == quarantine.InVault { // there each mailbox has another id
 			return heldList{Held: rows}, nil
 		}
-		if found.Held = append(found.Held, rows...); page.Incomplete {
+		found.Held = append(found.Held, rows...)
+		if page.Incomplete {
 			found.Incomplete, found.Silent, found.Unreadable = true, page.Silent, page.Unreadable
 		}
 		if page.Next == "" {

@@ -35,7 +35,8 @@ type llmFlags struct {
 // load reads the configuration. Without a file, --set can name a model.
 func (f llmFlags) load(a *app, defaults ...string) (*assemble.Loaded, error) {
 	src := f.source(a, f.Config)
-	if src.Flags = append(defaults, src.Flags...); f.Config == "" {
+	src.Flags = append(defaults, src.Flags...)
+	if f.Config == "" {
 		src.File, src.Stdin = "-", strings.NewReader(scanConfig)
 	}
 	return load(src)
@@ -79,7 +80,8 @@ func (c *llmTestCommand) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	if llmtrial.Announce(a.stderr, conf.LLMSettings, cases); c.DryRun {
+	llmtrial.Announce(a.stderr, conf.LLMSettings, cases)
+	if c.DryRun {
 		return nil
 	}
 	model := llm.New(*conf.LLMSettings, nil)

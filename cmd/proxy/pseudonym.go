@@ -46,7 +46,8 @@ func (c *pseudonymCommand) Run(a *app) error {
 	p := maillog.NewPrivacy(conf.Privacy, key[:])
 	for _, text := range c.Addresses {
 		var path wire.Path // the null sender's
-		if text = strings.Trim(text, "<>"); text != "" {
+		text = strings.Trim(text, "<>")
+		if text != "" {
 			var err error
 			if path, err = wire.ParsePath(text); err != nil {
 				return fmt.Errorf("%q is no address", text)

@@ -17,7 +17,8 @@ func (a *app) confirm(question, verb, participle string) error {
 	}
 	fmt.Fprintf(a.stderr, "%s [y/N] ", question)
 	answer, _ := bufio.NewReader(a.stdin).ReadString('\n') // the end of input means no
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	if answer != "y" && answer != "yes" {
 		return fmt.Errorf("nothing was %s", participle)
 	}
 	return nil

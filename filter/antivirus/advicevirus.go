@@ -72,7 +72,8 @@ func (o *advice) findMalware(chosen []string) string {
 		}
 	}
 	for _, name := range names {
-		if name = cutFileName(name); !otherFinding.MatchString(name) {
+		name = cutFileName(name)
+		if !otherFinding.MatchString(name) {
 			return sanitise([]byte(name))
 		}
 	}

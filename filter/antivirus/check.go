@@ -37,7 +37,8 @@ func (m *Module) Check(ctx context.Context) []CheckResult {
 			for _, at := range remote.addresses() {
 				results = append(results, CheckResult{Engine: e.name, Address: at.address})
 				checks = append(checks, func(r *CheckResult) {
-					if at.describe(ctx, r); r.Works && at.talk != nil {
+					at.describe(ctx, r)
+					if r.Works && at.talk != nil {
 						at.scanSample(ctx, e.deadline, r)
 					}
 				})

@@ -124,7 +124,8 @@ func (c *connection) sendContent(ctx context.Context, content *Content) error {
 		}
 		head = binary.BigEndian.AppendUint32(head, uint32(len(b)))
 		var end []byte
-		if sent += int64(len(b)); sent == size {
+		sent += int64(len(b))
+		if sent == size {
 			ended, end = true, endStream
 		}
 		if err := c.writev(head, b, end); err != nil {
@@ -169,7 +170,8 @@ func (c *connection) version() (text string, signatures time.Time, err error) {
 		return "", signatures, err
 	}
 	// With "EnableVersionCommand no" it says COMMAND UNAVAILABLE, or closes the connection. PONG is enough.
-	if text, signatures = parseVersion(bytes.TrimPrefix(line, []byte("2: "))); text == "" {
+	text, signatures = parseVersion(bytes.TrimPrefix(line, []byte("2: ")))
+	if text == "" {
 		text = "answers, but does not tell its version"
 	}
 	_ = c.SetWriteDeadline(time.Now().Add(farewell)) // it is closed either way

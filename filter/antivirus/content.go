@@ -194,7 +194,8 @@ func (s *source) finish(broken error) {
 
 // leave ends one use of the content. The last one frees the chunks. mu is held.
 func (s *source) leave() {
-	if s.users--; s.users == 0 {
+	s.users--
+	if s.users == 0 {
 		s.free(len(s.chunks))
 	} else {
 		s.trim()

@@ -137,7 +137,8 @@ func (e *endpoint) acquire(ctx context.Context, kept bool) (*connection, error) 
 		if evicted != nil {
 			defer evicted.Close()
 		}
-		if found = ok; !ok {
+		found = ok
+		if !ok {
 			e.conns.Wait(w)
 		}
 	}
@@ -210,7 +211,8 @@ func (all endpoints) scan(ctx context.Context, content *Content, talk dialogue) 
 			continue
 		}
 		var fault error
-		if vote, fault = e.scan(ctx, content, talk); fault == nil || ctx.Err() != nil || !content.Rewind() {
+		vote, fault = e.scan(ctx, content, talk)
+		if fault == nil || ctx.Err() != nil || !content.Rewind() {
 			return vote
 		}
 	}

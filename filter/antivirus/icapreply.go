@@ -83,7 +83,8 @@ func (c *connection) readContent(a *answer, sent *atomic.Int64) {
 		c.room = maxDrain // also for the lines between small chunks
 		n, err := body.Read(buffer)
 		sum.Write(buffer[:n])
-		if size += int64(n); err == io.EOF && c.readBodyEnd() {
+		size += int64(n)
+		if err == io.EOF && c.readBodyEnd() {
 			a.sum, a.body, a.known = new(sum.Sum64()), false, true
 		}
 		if err != nil {

@@ -48,7 +48,8 @@ func (r *request) exchange(ctx context.Context) (a *answer, sent, err error) {
 	r.sum.SetSeed(contentSeed)
 	r.begin(preview)
 	if preview >= 0 {
-		if a, r.whole, sent = r.sendPreview(in, preview); a != nil {
+		a, r.whole, sent = r.sendPreview(in, preview)
+		if a != nil {
 			return a, sent, nil
 		}
 	}

@@ -29,7 +29,8 @@ func (a *answer) readThreats(fields []string) (vote Vote, named bool) {
 			continue // nothing was blocked for its content
 		}
 		for _, value := range slices.Concat(a.fields.Values(field), a.http.Values(field)) {
-			if value = strings.Trim(value, `" `); !slices.Contains(noThreat, strings.ToLower(value)) {
+			value = strings.Trim(value, `" `)
+			if !slices.Contains(noThreat, strings.ToLower(value)) {
 				all = append(all, readReports(field, value)...)
 			}
 		}

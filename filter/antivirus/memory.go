@@ -27,7 +27,8 @@ func newChunk(size int) []byte {
 
 // recycle returns a chunk that nobody reads any more to its pool.
 func recycle(b []byte) {
-	if b = b[:cap(b)]; len(b) == firstChunk {
+	b = b[:cap(b)]
+	if len(b) == firstChunk {
 		smallChunks.Put((*[firstChunk]byte)(b))
 	} else {
 		conn.PutChunk((*[chunkSize]byte)(b))

@@ -87,7 +87,8 @@ func (c *milterConn) packet() error {
 			}
 			continue
 		}
-		if c.said += int(size); c.said > maxMilterAnswers {
+		c.said += int(size)
+		if c.said > maxMilterAnswers {
 			return errGarbled
 		}
 		c.head, c.left = head, rest

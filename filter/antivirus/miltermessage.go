@@ -91,7 +91,8 @@ func (m *milterMessage) line() (more bool, err error) {
 
 // cutNewline removes a line end from the beginning of b.
 func cutNewline(b []byte) (rest []byte, found bool) {
-	if rest, found = bytes.CutPrefix(b, []byte("\r\n")); found {
+	rest, found = bytes.CutPrefix(b, []byte("\r\n"))
+	if found {
 		return rest, true
 	}
 	return bytes.CutPrefix(b, []byte("\n"))

@@ -52,7 +52,8 @@ func milterFinding(a *protocol.Action) (f policy.Finding, word string) {
 	case protocol.ActionDiscard:
 		word = "discard"
 	case protocol.ActionRejectWithCode:
-		if word = "tempfail"; a.SMTPCode >= 500 {
+		word = "tempfail"
+		if a.SMTPCode >= 500 {
 			word = "reject"
 		}
 	default:

@@ -130,7 +130,8 @@ func (b *ballot) unseen(f *policy.Finding) {
 		f.Force, f.Text = policy.Reject, catalog.TooMuchReply
 	}
 	if on := b.engine.onFailure; on != "" {
-		if f.Class = policy.Plain; on != policy.Closed {
+		f.Class = policy.Plain
+		if on != policy.Closed {
 			f.Force = on.Force()
 		}
 	}

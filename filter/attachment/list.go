@@ -244,7 +244,8 @@ func (l *List) Extension(ext string) (word string, refused bool) {
 // AttachedExtension is like Extension, but for a file that is attached to the message itself,
 // where more extensions are refused.
 func (l *List) AttachedExtension(ext string) (word string, refused bool) {
-	if word, refused = l.attached[ext]; refused {
+	word, refused = l.attached[ext]
+	if refused {
 		return word, true
 	}
 	return l.Extension(ext)
@@ -265,7 +266,8 @@ func (l *List) Declared(media string) (word string, refused bool) {
 	if l.allowed[media] {
 		return "", false
 	}
-	if word, refused = l.media[media]; refused {
+	word, refused = l.media[media]
+	if refused {
 		return word, true
 	}
 	for _, p := range l.patterns {
@@ -278,16 +280,19 @@ func (l *List) Declared(media string) (word string, refused bool) {
 
 // Type reports whether a type recognised by octets is refused. Word is the finding's detail.
 func (l *List) Type(t unpack.Type) (word string, refused bool) {
-	if word, refused = l.types[t]; refused {
+	word, refused = l.types[t]
+	if refused {
 		return word, true
 	}
 	if l.allowed[string(t)] {
 		return "", false
 	}
-	if _, refused = l.types[groupExecutable]; refused && t.Executable() {
+	_, refused = l.types[groupExecutable]
+	if refused && t.Executable() {
 		return "type " + string(t), true
 	}
-	if _, refused = l.types[groupUnsupported]; refused && t.Unsupported() {
+	_, refused = l.types[groupUnsupported]
+	if refused && t.Unsupported() {
 		return "type " + string(t), true
 	}
 	return "", false

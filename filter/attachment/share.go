@@ -63,7 +63,8 @@ func (s *scanner) publishForSome(r *filter.Rule, p *filter.Part, name string, lo
 	n := 0
 	for i := range s.shares {
 		one := &s.shares[i]
-		if one.gets = one.gets && s.isNew(r, p.Path, one); one.gets {
+		one.gets = one.gets && s.isNew(r, p.Path, one)
+		if one.gets {
 			one.refused = one.refused || r.Force != policy.Deliver
 			n++
 		}

@@ -35,7 +35,8 @@ func readSigns(m *dkim.Message, from wire.Path, post sender.Post) signs {
 		list := values[0]
 		for n := 0; n < sender.MostPlain && len(list) > 0; n++ {
 			var box mime.Mailbox
-			if box, list = mime.NextMailbox(list); len(box.Domain) > 0 {
+			box, list = mime.NextMailbox(list)
+			if len(box.Domain) > 0 {
 				s.carriers = append(s.carriers, dkim.Domain(string(box.Domain)))
 			}
 		}

@@ -88,7 +88,8 @@ func (s *scanner) begin() {
 			checkHop = func(ctx context.Context, l *lookups) { l.hop, l.rewritten = m.checkHop(ctx, peer, hop, from) }
 		}
 	}
-	if s.unsigned = s.exempt && !some(names); !s.unsigned { // else it can neither pass nor fail
+	s.unsigned = s.exempt && !some(names)
+	if !s.unsigned { // else it can neither pass nor fail
 		s.post = sender.ReadPost(s.message.Values, s.envelope.From)
 		s.authors, s.signs = findAuthors(s.from), readSigns(s.message, s.envelope.From, s.post)
 	}
@@ -164,7 +165,8 @@ func (s *scanner) takeHop() {
 	i := s.lookups.hop
 	// A domain's SPF record may name its second MX, which then has not rewritten anything.
 	ofAuthor := slices.ContainsFunc(s.authors.domains, func(d string) bool { return areRelated(d, i.Domain) })
-	if s.rewritten = s.lookups.rewritten && !ofAuthor; s.rewritten {
+	s.rewritten = s.lookups.rewritten && !ofAuthor
+	if s.rewritten {
 		i = filter.Identity{Method: methodSPF, Domain: i.Domain, Result: "neutral", Reason: "the reverse-path is the relay's"}
 	}
 	publishSPF(s.channel, s.envelope, i) // the subscription of Open sets s.spf

@@ -144,7 +144,8 @@ func (m *Module) takeOver(before []*list) {
 // Retire ends the background work and waits for its end.
 func (m *Module) Retire() {
 	m.mu.Lock()
-	if m.stop(); m.timer != nil {
+	m.stop()
+	if m.timer != nil {
 		m.timer.Stop()
 	}
 	m.mu.Unlock()

@@ -37,7 +37,8 @@ type list struct {
 
 func newList(s *ListSettings) *list {
 	l := &list{ListSettings: *s, scores: newScores(s), counts: map[result]*metrics.Counter{}, forbidsAddresses: forbidsAddresses(s)}
-	if l.Zone = s.keyedZone(); s.Key != "" {
+	l.Zone = s.keyedZone()
+	if s.Key != "" {
 		l.key = regexp.MustCompile("(?i)" + regexp.QuoteMeta(s.Key))
 	}
 	for _, r := range []result{isListed, isClean, isError, isTimeout, isBlocked} {

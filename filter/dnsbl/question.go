@@ -48,7 +48,8 @@ func (m *Module) ask(ctx context.Context, lists []*list, about []subject) []ques
 	for i := range all {
 		q := &all[i]
 		// Most answers are cached: senders come again, and newsletters have the same links.
-		if q.answer = q.list.ask(deadline.Ended, m.settings.Resolver, q.name); q.result == isTimeout || q.result == isListed {
+		q.answer = q.list.ask(deadline.Ended, m.settings.Resolver, q.name)
+		if q.result == isTimeout || q.result == isListed {
 			if own == nil {
 				own = q
 				continue

@@ -109,7 +109,8 @@ func (s *scanner) Field(p *filter.Part, f mime.Field) {
 			return
 		}
 		var m mime.Mailbox
-		if m, list = mime.NextMailbox(list); len(m.Domain) == 0 {
+		m, list = mime.NextMailbox(list)
+		if len(m.Domain) == 0 {
 			continue
 		}
 		if isFrom {

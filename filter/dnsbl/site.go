@@ -70,7 +70,8 @@ func chooseHosts(hosts []string) []string {
 	for _, host := range hosts {
 		domain := filter.RegisteredDomain(host)
 		site := below(host, domain)
-		if ofSite[site]++; ofSite[site] == 1 {
+		ofSite[site]++
+		if ofSite[site] == 1 {
 			ofDomain[domain]++
 		}
 		turns[host] = turn{ofSite[site], ofDomain[domain]}

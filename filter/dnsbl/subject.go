@@ -24,7 +24,8 @@ type subject struct {
 // reversed returns an IP address in the form of lists: the octets of IPv4 (RFC 5782 section 2.1) or
 // the nibbles of IPv6 (section 2.4), the last one first.
 func reversed(a netip.Addr) string {
-	if a = a.Unmap(); a.Is4() {
+	a = a.Unmap()
+	if a.Is4() {
 		o := a.As4()
 		return netip.AddrFrom4([4]byte{o[3], o[2], o[1], o[0]}).String()
 	}

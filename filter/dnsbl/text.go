@@ -38,7 +38,8 @@ func (s *scanner) Text(p *filter.Part, b []byte) {
 	end := bytes.LastIndexFunc(t.word, endsWord) + 1
 	s.addresses(t.word[:end])
 	t.word = append(t.word[:0], t.word[end:]...)
-	if t.long = len(t.word) > longestAddress; t.long {
+	t.long = len(t.word) > longestAddress
+	if t.long {
 		t.word = t.word[:0]
 	}
 }

@@ -175,8 +175,10 @@ func (m *Module) problem(ctx context.Context, l *list) (p answer) {
 	} {
 		found, err := m.settings.Resolver.LookupList(ctx, test.name+"."+l.Zone)
 		p := failed(err)
-		if p.isUnanswered = err != nil; err == nil {
-			if p = l.readAll(found); p.result == isListed || p.result == isClean {
+		p.isUnanswered = err != nil
+		if err == nil {
+			p = l.readAll(found)
+			if p.result == isListed || p.result == isClean {
 				p = answer{result: isError, code: test.says}
 			}
 		}
@@ -200,7 +202,8 @@ func (m *Module) tell(l *list, problem answer) {
 	if t.off && !t.told && works {
 		t.cleared = m.now()
 	}
-	if t.off = !works; t.off {
+	t.off = !works
+	if t.off {
 		l.counts[problem.result].Inc()
 		t.pause, t.isUnanswered = min(max(2*t.pause, firstPause), longestPause), problem.isUnanswered
 		m.scheduleReview()

@@ -90,7 +90,8 @@ func (m Module) Greylist(ctx context.Context, s *filter.Session, e *filter.Envel
 	if len(from.names) == 0 {
 		return
 	}
-	if m.Memory = m.prefetchKnown(from, to); m.knows(from) {
+	m.Memory = m.prefetchKnown(from, to)
+	if m.knows(from) {
 		return
 	}
 	waits := make([]time.Duration, len(to)) // time until the mail is accepted

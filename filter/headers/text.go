@@ -133,7 +133,8 @@ func capitals(text []byte) bool {
 		case c >= 'a' && c <= 'z':
 			return false
 		case c >= 'A' && c <= 'Z':
-			if upper++; !inside {
+			upper++
+			if !inside {
 				words++
 			}
 			inside = true

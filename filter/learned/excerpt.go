@@ -158,7 +158,8 @@ var blanks = byteset.KindsOf(byteset.Where(func(c byte) bool { return c <= ' ' }
 // characters are blanks.
 func fold(dst, text []byte, limit int) []byte {
 	const size = byteset.BlockSize
-	if limit = min(limit, len(text)); limit <= 0 {
+	limit = min(limit, len(text))
+	if limit <= 0 {
 		return dst
 	}
 	afterBlank := uint64(0)

@@ -179,7 +179,8 @@ func (s *scanner) PartData(p *filter.Part, b []byte) {
 	if isShown(p) || !s.excerpt.hasText() {
 		return
 	}
-	if s.files += len(b); s.files > enoughFiles {
+	s.files += len(b)
+	if s.files > enoughFiles {
 		s.judge()
 	}
 }

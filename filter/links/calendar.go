@@ -39,7 +39,8 @@ func (c *calendarReader) write(b []byte, to *phrases.Reader) {
 		case first == '\\':
 			c.escaped = true
 		default:
-			if n = bytes.IndexAny(b, "\\\r\n"); n < 0 {
+			n = bytes.IndexAny(b, "\\\r\n")
+			if n < 0 {
 				n = len(b)
 			}
 			if c.shown {

@@ -217,7 +217,8 @@ func (c *canon) authority(a []byte, standard string) bool {
 	}
 	n := 0
 	for _, b := range port {
-		if n = n*10 + int(b-'0'); !isDigit(b) || n > 65535 {
+		n = n*10 + int(b-'0')
+		if !isDigit(b) || n > 65535 {
 			return true // browsers reject it, but other programs may not
 		}
 	}

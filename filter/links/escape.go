@@ -28,7 +28,8 @@ func scriptEscape(b []byte) (unit rune, n int) {
 		return hexUnit(b, 2, 2)
 	case b[1] == 'u' && len(b) > 2 && b[2] == '{':
 		end := bytes.IndexByte(b[:min(len(b), len(`\u{10FFFF}`))], '}')
-		if unit, n = hexUnit(b, 3, end-3); n > 0 {
+		unit, n = hexUnit(b, 3, end-3)
+		if n > 0 {
 			n++
 		}
 	case b[1] == 'u':

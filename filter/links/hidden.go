@@ -31,14 +31,16 @@ func (h *hidden) addShown(text []byte) {
 func appendLetters(letters []rune, text []byte, limit int) []rune {
 	for len(text) > 0 && len(letters) < limit {
 		if c := text[0]; c < utf8.RuneSelf {
-			if text = text[1:]; isAlpha(c) {
+			text = text[1:]
+			if isAlpha(c) {
 				letters = append(letters, rune(c))
 			}
 		} else if n, _ := skipPadding(text); n > 0 {
 			text = text[n:]
 		} else {
 			r, n := utf8.DecodeRune(text)
-			if text = text[n:]; unicode.IsLetter(r) {
+			text = text[n:]
+			if unicode.IsLetter(r) {
 				letters = append(letters, r)
 			}
 		}

@@ -160,7 +160,8 @@ func (c *canon) appendIPv6(h []byte) bool {
 		return false
 	}
 	c.tricks |= byAddress
-	if a = a.WithZone(""); a.Is4In6() {
+	a = a.WithZone("")
+	if a.Is4In6() {
 		c.tricks |= byNumber
 		c.appendAddress(a.Unmap())
 		return true
@@ -197,7 +198,8 @@ func number(label []byte) (v uint64, ok bool) {
 		if d == 0 || d > base {
 			return 0, false
 		}
-		if v = v*base + d - 1; v > 1<<40 {
+		v = v*base + d - 1
+		if v > 1<<40 {
 			v = 1 << 40 // too large for an address, whatever follows
 		}
 	}

@@ -123,7 +123,8 @@ func (z *tokenizer) read(b []byte) {
 		switch z.state {
 		case inText:
 			if !beside && len(z.held) == 0 {
-				if i += z.readUsual(b[i:]); z.state != inText {
+				i += z.readUsual(b[i:])
+				if z.state != inText {
 					continue
 				}
 			}
@@ -172,7 +173,8 @@ func (z *tokenizer) open(b []byte) int {
 		return 2 + z.open(b[2:])
 	case z.state == declared:
 		if c == '-' {
-			if z.dashes++; z.dashes == 2 {
+			z.dashes++
+			if z.dashes == 2 {
 				z.state = comment
 				z.last = [3]byte{0, '-', '-'} // "<!-->" is a complete comment
 				if z.depth > 0 {
@@ -254,7 +256,8 @@ func (z *tokenizer) name(b []byte) int {
 	if z.depth == 0 {
 		z.page.styled.Attributes.Add(into.get())
 	}
-	if z.want = wanted(into.get()); z.want >= styles {
+	z.want = wanted(into.get())
+	if z.want >= styles {
 		z.page.beginAttribute(z)
 	}
 	z.state = afterName

@@ -56,7 +56,8 @@ func skipPadding(b []byte) (n, invisible int) {
 		if size == 0 {
 			return n, invisible
 		}
-		if n += size; c == unseen {
+		n += size
+		if c == unseen {
 			invisible += size
 		}
 	}

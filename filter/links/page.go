@@ -207,7 +207,8 @@ func (p *page) count(text []byte) {
 			continue
 		}
 		r, n := utf8.DecodeRune(text)
-		if text = text[n:]; !unicode.IsSpace(r) {
+		text = text[n:]
+		if !unicode.IsSpace(r) {
 			letters += n
 		}
 	}
@@ -329,7 +330,8 @@ func (p *page) endAnchor() {
 		if t.anchors <= fewLinks {
 			t.ownLinks.add(a.href, domain, t.from, shown != nil)
 		}
-		if t.countAnchor(a.href, p.base); t.anchors > fewLinks && !p.sight.whole {
+		t.countAnchor(a.href, p.base)
+		if t.anchors > fewLinks && !p.sight.whole {
 			p.view.Release()
 		}
 		if shown == nil || t.sum.Misleads {
@@ -482,13 +484,15 @@ var setBlanks = byteset.Of(" \t\n\f\r")
 // set takes the addresses in a srcset. Commas follow an address at once, or after its descriptor.
 func (p *page) set(v []byte) {
 	for {
-		if v = bytes.TrimLeft(v, " \t\n\f\r,"); len(v) == 0 {
+		v = bytes.TrimLeft(v, " \t\n\f\r,")
+		if len(v) == 0 {
 			return
 		}
 		word := v[:setBlanks.Find(v)]
 		url := bytes.TrimRight(word, ",")
 		p.load(url)
-		if v = v[len(word):]; len(url) == len(word) {
+		v = v[len(word):]
+		if len(url) == len(word) {
 			_, v, _ = bytes.Cut(v, []byte(","))
 		}
 	}
@@ -568,7 +572,8 @@ func findStyleAddress(v []byte) (url, rest []byte, found bool) {
 			if len(quoted) == 0 || quoted[0] != '"' && quoted[0] != '\'' {
 				continue
 			}
-			if url, rest, found = bytes.Cut(quoted[1:], quoted[:1]); found {
+			url, rest, found = bytes.Cut(quoted[1:], quoted[:1])
+			if found {
 				return url, rest, true
 			}
 		}

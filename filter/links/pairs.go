@@ -24,7 +24,8 @@ type ownLinks struct {
 
 // add notes an anchor that leads to a registered domain. from is that in From; shown reports that its text is its address.
 func (o *ownLinks) add(href []byte, domain, from string, shown bool) {
-	if o.others = o.others || domain != from; o.others {
+	o.others = o.others || domain != from
+	if o.others {
 		return
 	}
 	_, address, _ := bytes.Cut(href, []byte("//"))

@@ -82,7 +82,8 @@ func joinStrings(b []byte) []byte {
 	for i := 0; i < len(b); i++ {
 		if isQuote(b[i]) {
 			if rest := bytes.TrimLeft(b[i+1:], " \t\r\n"); len(rest) > 0 && rest[0] == '+' {
-				if rest = bytes.TrimLeft(rest[1:], " \t\r\n"); len(rest) > 0 && isQuote(rest[0]) {
+				rest = bytes.TrimLeft(rest[1:], " \t\r\n")
+				if len(rest) > 0 && isQuote(rest[0]) {
 					i = len(b) - len(rest)
 					continue
 				}

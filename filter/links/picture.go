@@ -34,7 +34,8 @@ func (e *extent) add(name, value []byte) {
 	value, _, _ = bytes.Cut(value, []byte("!"))
 	n, ok := css.Pixels(bytes.TrimSpace(value))
 	if !ok {
-		if n = 0; bytes.IndexByte(value, '%') > 0 {
+		n = 0
+		if bytes.IndexByte(value, '%') > 0 {
 			n = logoSide + 1
 		}
 	}

@@ -128,7 +128,8 @@ func shapeOf(shape *[glueSize]byte, glue []byte) (n int) {
 		case c <= ' ':
 			continue
 		case isAlpha(c), isDigit(c), c == '_', c == '$', c >= 0x80:
-			if c = 'a'; n > 0 && shape[n-1] == 'a' {
+			c = 'a'
+			if n > 0 && shape[n-1] == 'a' {
 				continue
 			}
 		}

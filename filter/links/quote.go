@@ -27,7 +27,8 @@ func (q *quoteFinder) write(b []byte) {
 			line = bytes.TrimLeft(line, " \t*")
 		}
 		q.n += copy(q.head[q.n:], line)
-		if b = rest; ended {
+		b = rest
+		if ended {
 			q.endLine()
 		}
 	}

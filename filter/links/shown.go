@@ -47,7 +47,8 @@ func (s *shown) plain(b []byte) {
 			if at < 0 {
 				break
 			}
-			if n += at + 1; n == len(b) {
+			n += at + 1
+			if n == len(b) {
 				s.inLine = false
 				break
 			}
@@ -105,7 +106,8 @@ func (s *shown) add(b []byte) {
 	for len(b) > 0 {
 		n := min(len(b), shownSize-len(s.buf))
 		s.buf = append(s.buf, b[:n]...)
-		if b = b[n:]; len(s.buf) == shownSize {
+		b = b[n:]
+		if len(s.buf) == shownSize {
 			s.close()
 		}
 	}

@@ -132,7 +132,8 @@ func writesMarkup(b []byte) bool {
 		if n < 0 {
 			return false
 		}
-		if i += n; i > 0 && i+1 < len(b) && lower(b[i+1]) == 'c' && (b[i-1] == '%' || b[i-1] == 'x' || b[i-1] == '0') {
+		i += n
+		if i > 0 && i+1 < len(b) && lower(b[i+1]) == 'c' && (b[i-1] == '%' || b[i-1] == 'x' || b[i-1] == '0') {
 			return true
 		}
 	}

@@ -38,11 +38,13 @@ func (p *page) beginAttribute(z *tokenizer) {
 		t.addMarker(z, nil)
 		return
 	}
-	if t.repeated = t.had>>z.want&1 != 0 || slices.Contains(z.attr.get(), ':'); t.repeated {
+	t.repeated = t.had>>z.want&1 != 0 || slices.Contains(z.attr.get(), ':')
+	if t.repeated {
 		return
 	}
 	t.Open = t.Open || z.want == openFlag
-	if t.had |= 1 << z.want; z.want == hiddenFlag {
+	t.had |= 1 << z.want
+	if z.want == hiddenFlag {
 		t.Hints.Apply(&css.Style{Set: css.Display, Hiding: css.Display})
 	}
 }
@@ -66,7 +68,8 @@ func (t *styledTag) addHint(z *tokenizer, v []byte) {
 	case t.repeated:
 	case z.want == classes:
 		var all bool
-		if t.keys, all = css.AppendClasses(t.keys, v); !all {
+		t.keys, all = css.AppendClasses(t.keys, v)
+		if !all {
 			t.Hints.Doubted = css.All
 		}
 	case z.want == marker:

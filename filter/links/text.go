@@ -404,7 +404,8 @@ func wordEnd(b []byte, i int) int {
 	depth := 0
 loop:
 	for ; i < len(b); i++ {
-		if i += wordStops.Find(b[i:]); i == len(b) {
+		i += wordStops.Find(b[i:])
+		if i == len(b) {
 			break
 		}
 		switch stops[b[i]] {
@@ -416,7 +417,8 @@ loop:
 			}
 			depth++
 		case closes:
-			if depth--; depth < 0 {
+			depth--
+			if depth < 0 {
 				break loop
 			}
 		case separates:

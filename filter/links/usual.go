@@ -191,7 +191,8 @@ func (n *name) setLetters(b []byte) int {
 	first, second := binary.LittleEndian.Uint64(b)|0x20*each, binary.LittleEndian.Uint64(b[8:])|0x20*each
 	binary.LittleEndian.PutUint64(n.b[:], first)
 	binary.LittleEndian.PutUint64(n.b[8:], second)
-	if n.n = count(first); n.n == 8 {
+	n.n = count(first)
+	if n.n == 8 {
 		n.n += count(second)
 	}
 	return n.n

@@ -122,7 +122,8 @@ func (s *scanner) publish(k int, p *filter.Part) {
 // each calls f for every string in text, in order. k is the index of the string in needles.
 func each(text []byte, f func(k int)) {
 	for i := 0; ; i++ {
-		if i += anchorStart.Find(text[i:]); i == len(text) {
+		i += anchorStart.Find(text[i:])
+		if i == len(text) {
 			return
 		}
 		if !bytes.HasPrefix(text[i:], anchor) {

@@ -130,7 +130,8 @@ func (m Module) publish(ch *filter.Channel, score, leeway float64, detail string
 		return
 	}
 	f := Rules.Finding(ruleBad, detail)
-	if f.Score, f.Leeway = score, leeway; score < 0 {
+	f.Score, f.Leeway = score, leeway
+	if score < 0 {
 		f.Rule = ruleGood
 	}
 	ch.Publish(f)

@@ -94,7 +94,8 @@ func (m Module) countReports(e *filter.Envelope, name string) (least float32) {
 			continue
 		}
 		_, n, _ := m.Memory.Reputation(sender.ReportsOf(tenant, name))
-		if n += m.countRecorded(tenant, name); i == 0 || n < least {
+		n += m.countRecorded(tenant, name)
+		if i == 0 || n < least {
 			least = n
 		}
 	}

@@ -15,7 +15,8 @@ import (
 // Add adds one entry, in the form of a line of sites.txt. Duplicates are ignored.
 func (b *Builder) Add(entry string) error {
 	word, rest, _ := strings.Cut(strings.ReplaceAll(textfile.Clean(entry), "\t", " "), " ")
-	if word = strings.ToLower(word); word == "brand" {
+	word = strings.ToLower(word)
+	if word == "brand" {
 		return b.addBrand(rest)
 	}
 	kind, known := kinds[word]

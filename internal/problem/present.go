@@ -69,7 +69,8 @@ func Present(all []Problem, now time.Time) []Problem {
 func joinAlike(all []Problem) (joined []Problem) {
 	counts := map[Code]int{}
 	for _, p := range all {
-		if counts[p.Code]++; counts[p.Code] == 1 {
+		counts[p.Code]++
+		if counts[p.Code] == 1 {
 			joined = append(joined, p)
 		}
 	}

@@ -110,10 +110,12 @@ func Merge(found []Problem) []Problem {
 		if p.Code != Other && (old.Code == Other || p.Severity.Rank() > old.Severity.Rank()) {
 			all[i], byKey[p.Key()] = p, i
 		}
-		if all[i].Reach = old.Reach.join(p.Reach); all[i].Reach != nil && all[i].Reach.Tenants > 1 {
+		all[i].Reach = old.Reach.join(p.Reach)
+		if all[i].Reach != nil && all[i].Reach.Tenants > 1 {
 			all[i].Tenant = ""
 		}
-		if all[i].Since = earliest(old.Since, p.Since); old.Pod != p.Pod {
+		all[i].Since = earliest(old.Since, p.Since)
+		if old.Pod != p.Pod {
 			all[i].Pod = ""
 		}
 	}
@@ -159,7 +161,8 @@ func earliest(a, b time.Time) time.Time {
 
 // Clock returns t in the zone of now, with its date if that is another.
 func Clock(t, now time.Time) string {
-	if t = t.In(now.Location()); t.Format(time.DateOnly) != now.Format(time.DateOnly) {
+	t = t.In(now.Location())
+	if t.Format(time.DateOnly) != now.Format(time.DateOnly) {
 		return t.Format("2 January 15:04 MST")
 	}
 	return t.Format("15:04 MST")

@@ -56,7 +56,8 @@ func (r *Reach) join(other *Reach) *Reach {
 	case len(r.Names) > 0 && len(other.Names) > 0:
 		both := *r
 		both.Names = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Names, other.Names))))
-		if both.Tenants = len(both.Names); r.Staff != other.Staff { // a reply may be about another's mail
+		both.Tenants = len(both.Names)
+		if r.Staff != other.Staff { // a reply may be about another's mail
 			both.Staff, _, _ = strings.Cut(r.Staff, ": ")
 		}
 		return &both

@@ -55,7 +55,8 @@ func (c *compactor) compact(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.follows = !maps.Equal(c.seen, r.latest); !c.follows {
+	c.follows = !maps.Equal(c.seen, r.latest)
+	if !c.follows {
 		r.deleteReplaced(ctx)
 		r.writeSums(ctx)
 	}
@@ -179,7 +180,8 @@ func (r *round) writeSums(ctx context.Context) {
 			}
 		}
 		if isNew {
-			if names = append(names, b.String()); len(names) == maxBatches {
+			names = append(names, b.String())
+			if len(names) == maxBatches {
 				break
 			}
 		}
@@ -214,7 +216,8 @@ func (r *round) writeSum(ctx context.Context, period string, batches []batchName
 	for _, b := range batches {
 		o, gap := objects[b.String()], b.number != head.Covers[b.series]+1
 		// A list can miss a batch that is being written. One that is missing a round later is lost.
-		if stuck[b.series] = stuck[b.series] || o == nil || gap && b.number > r.compactor.batches[b.series]; stuck[b.series] {
+		stuck[b.series] = stuck[b.series] || o == nil || gap && b.number > r.compactor.batches[b.series]
+		if stuck[b.series] {
 			continue
 		}
 		errs = append(errs, add(o))

@@ -148,7 +148,8 @@ func (c *Counter) fetch(ctx context.Context, names ...string) (map[string]*objec
 	all := map[string]*object{}
 	var unread []string
 	for _, name := range names {
-		if all[name], _ = c.cache.Get(name); all[name] == nil {
+		all[name], _ = c.cache.Get(name)
+		if all[name] == nil {
 			unread = append(unread, name)
 		}
 	}

@@ -72,7 +72,8 @@ func (c *Counter) Read(ctx context.Context, periods []string, rows Selection) Re
 	stored := r.list(ctx)
 	r.addSums(ctx, stored)
 	r.addPods(ctx)
-	if r.result.Since = time.Unix(r.lastPod, 0); c.Durable() {
+	r.result.Since = time.Unix(r.lastPod, 0)
+	if c.Durable() {
 		r.addBatches(ctx, stored)
 		r.result.Since = time.Unix(r.first, 0)
 	}

@@ -12,7 +12,8 @@ type batcher struct {
 }
 
 func (b *batcher) add(e Entry) {
-	if b.batch = append(b.batch, e); len(b.batch) == batchSize {
+	b.batch = append(b.batch, e)
+	if len(b.batch) == batchSize {
 		b.flush()
 	}
 }

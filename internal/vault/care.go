@@ -308,7 +308,8 @@ func (c *care) copyPieces(ctx context.Context, g *group, pieces []listed, presen
 // copy writes a sound copy of an object to some stores. It returns ErrOtherKey and ErrKeyMissing, and records all
 // other failures.
 func (c *care) copy(ctx context.Context, o listed, to storeMask, check func([]byte) error) error {
-	if to = c.dropHopeless(to, c.puts); to == 0 {
+	to = c.dropHopeless(to, c.puts)
+	if to == 0 {
 		return nil
 	}
 	var sound []byte

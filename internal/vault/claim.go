@@ -119,7 +119,8 @@ func (v *Vault) acquire(ctx context.Context, e Entry) (won *claim, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if isFree = rival == nil; isFree {
+		isFree = rival == nil
+		if isFree {
 			if mine == nil {
 				continue
 			}

@@ -48,7 +48,8 @@ func (v *Vault) fetch(ctx context.Context, w wanted) error {
 		if asked < len(order) {
 			i := order[asked]
 			v.spawn(func() { answers <- v.readFrom(reads, i, w) })
-			if asked++; asked < len(order) {
+			asked++
+			if asked < len(order) {
 				last = v.stores[i]
 			}
 		}

@@ -130,7 +130,8 @@ func (s *search) fillPage(ctx context.Context) error {
 		}
 	}
 	for ; ; batch = min(3*batch, listsAtOnce) {
-		if days = slices.DeleteFunc(days, func(day string) bool { return day >= s.before }); len(days) == 0 {
+		days = slices.DeleteFunc(days, func(day string) bool { return day >= s.before })
+		if len(days) == 0 {
 			return nil
 		}
 		if s.isLate() {
@@ -166,7 +167,8 @@ func (s *search) fillPage(ctx context.Context) error {
 // So they take turns that grow, and a page costs a few times the shorter way at most.
 func (s *search) skim(ctx context.Context, day string) (found []candidate, reached string, err error) {
 	l, before := &lister{vault: s.vault, most: min(s.turn, maxCandidates)}, s.before
-	if s.turn *= 4; !s.Until.IsZero() {
+	s.turn *= 4
+	if !s.Until.IsZero() {
 		before = min(before, s.Until.Add(time.Second).UTC().Format(dayLayout+"_150405"))
 	}
 	reached = s.before

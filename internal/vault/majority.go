@@ -105,7 +105,8 @@ func (c *change) noteAnswer(i int, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var decides bool
-	if c.errs[i] = err; err == nil {
+	c.errs[i] = err
+	if err == nil {
 		c.ok++
 		decides = c.ok == v.need
 	} else if c.failed++; c.failed == len(v.stores)-v.need+1 {
@@ -136,7 +137,8 @@ func (c *change) leaveLocked() bool {
 	if c.isLate || c.ok+c.failed == len(c.errs) {
 		return true
 	}
-	if c.isLate = c.vault.reserveLate(c.cost); !c.isLate {
+	c.isLate = c.vault.reserveLate(c.cost)
+	if !c.isLate {
 		c.cancel()
 	}
 	return c.isLate

@@ -24,7 +24,8 @@ func HasWaitingMail(ctx context.Context, stores []store.Store) (bool, error) {
 					waits[path] = false
 				}
 			}
-			if errs = append(errs, err); len(names) < pageSize {
+			errs = append(errs, err)
+			if len(names) < pageSize {
 				break
 			}
 			after = names[len(names)-1]

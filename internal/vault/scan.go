@@ -84,9 +84,11 @@ func (l *lister) askStores(ctx context.Context, prefix, after string, limit int)
 			return nil, ctx.Err()
 		case a := <-answers:
 			left--
-			if errs[a.store] = a.err; a.err == nil {
+			errs[a.store] = a.err
+			if a.err == nil {
 				pages[a.store] = a.names
-				if ok++; !storemark.IsNew(v.stores[a.store].Store) {
+				ok++
+				if !storemark.IsNew(v.stores[a.store].Store) {
 					proof++
 				}
 			} else if l.thorough {
@@ -182,7 +184,8 @@ func (l *lister) scanObjects(ctx context.Context, prefix, after string) iter.Seq
 					return
 				}
 			}
-			if after = horizon; after == "" {
+			after = horizon
+			if after == "" {
 				return
 			}
 		}
@@ -305,7 +308,8 @@ func (l *lister) findDays(ctx context.Context, shelf Shelf, first, dense, today,
 			return days, err
 		}
 		day, _, isFolder := strings.Cut(path[len(shelf.prefix()):], "/")
-		if after = path; isFolder {
+		after = path
+		if isFolder {
 			after = max(path, shelf.dayPrefix(day)+beyond)
 		}
 		at, err := time.Parse(dayLayout, day)

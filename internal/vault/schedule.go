@@ -326,7 +326,8 @@ func (s *surveyor) countWithoutKey(ctx context.Context, shelf Shelf) error {
 			return err
 		}
 		day, rest, _ := strings.Cut(path[len(shelf.prefix()):], "/")
-		if after = path; len(rest) < keyIDSize {
+		after = path
+		if len(rest) < keyIDSize {
 			continue
 		}
 		id := rest[:keyIDSize]

@@ -195,14 +195,16 @@ func (v *Vault) Settle(ctx context.Context) {
 func (v *Vault) spawn(work func()) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.running++; v.running == 1 {
+	v.running++
+	if v.running == 1 {
 		v.idle = make(chan struct{})
 	}
 	go func() {
 		work()
 		v.mu.Lock()
 		defer v.mu.Unlock()
-		if v.running--; v.running == 0 {
+		v.running--
+		if v.running == 0 {
 			close(v.idle)
 			v.idle = nil
 		}

@@ -71,7 +71,8 @@ func (w *Writer) Write(p []byte) (int, error) {
 	if w.ended {
 		return 0, errEnded
 	}
-	if w.startSealing(); w.err == nil {
+	w.startSealing()
+	if w.err == nil {
 		w.size += int64(len(p))
 		_, w.err = w.sealer.Write(p)
 	}
@@ -217,7 +218,8 @@ type draft struct {
 }
 
 func (w *Writer) sealEntries(cards []Card) ([]draft, error) {
-	if w.startSealing(); w.err == nil {
+	w.startSealing()
+	if w.err == nil {
 		w.err = w.sealer.Close()
 	}
 	if w.err == nil && len(w.rest)*len(cards) > pieceSize {

@@ -36,7 +36,8 @@ func (e *Errand) Done() <-chan struct{} { return e.done }
 
 // Wait returns when the function has returned. If it panicked, Wait panics with a *Panic.
 func (e *Errand) Wait() {
-	if <-e.done; e.panicked != nil {
+	<-e.done
+	if e.panicked != nil {
 		panic(e.panicked)
 	}
 }

@@ -24,7 +24,8 @@ func (c *recordCursor) advance(p []byte) (n int) {
 		c.header, c.rest = c.header+1, c.rest<<8|uint16(p[n])
 	}
 	body := min(len(p)-n, int(c.rest))
-	if c.rest -= uint16(body); c.rest == 0 {
+	c.rest -= uint16(body)
+	if c.rest == 0 {
 		c.header = 0
 	}
 	return n + body

@@ -174,7 +174,8 @@ func (s *socket) Write(p []byte) (int, error) {
 		}
 	}
 	s.one[0] = p
-	if s.cause = s.writev(s.one[:]); s.cause != nil {
+	s.cause = s.writev(s.one[:])
+	if s.cause != nil {
 		return 0, s.cause
 	}
 	return len(p), nil

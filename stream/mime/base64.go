@@ -86,7 +86,8 @@ func (d *base64) until(watch base64Fault, b []byte, emit func([]byte)) int {
 	for len(b) > 0 {
 		if d.n == 0 && len(b) >= 4 {
 			read, wrote := decodeGroupLines(d.out.buf[len(d.out.buf):cap(d.out.buf)], b)
-			if b = b[read:]; wrote > 0 {
+			b = b[read:]
+			if wrote > 0 {
 				d.out.buf = d.out.buf[:len(d.out.buf)+wrote]
 				d.total += int64(wrote)
 				d.sextet()
@@ -168,7 +169,8 @@ func (d *base64) one(c byte) {
 			d.pads++
 		}
 		d.group = d.group<<6 | v&0x3f
-		if d.n++; d.n == 4 {
+		d.n++
+		if d.n == 4 {
 			d.endGroup(max(3-d.pads, 1))
 			d.pads = 0
 		}
@@ -181,7 +183,8 @@ func (d *base64) one(c byte) {
 		}
 		d.sextet()
 		d.group = d.group<<6 | v&0x3f
-		if d.n++; d.n == 4 {
+		d.n++
+		if d.n == 4 {
 			d.endGroup(3)
 		}
 	case v == kindPad:

@@ -5,7 +5,8 @@ package mime
 // decodeGroupLines is decodeGroups, but may also skip CRLFs between groups, which mean nothing.
 func decodeGroupLines(dst, src []byte) (read, wrote int) {
 	if hasAVX2 {
-		if read, wrote = decodeGroupsAVX2(dst, src, &base64Vectors); read > 0 {
+		read, wrote = decodeGroupsAVX2(dst, src, &base64Vectors)
+		if read > 0 {
 			return read, wrote
 		}
 	}

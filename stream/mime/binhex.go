@@ -86,7 +86,8 @@ func (e *embedded) binHexLine(line []byte) bool {
 		case v == binHexForeign || h.state == binHexColon:
 			return false
 		default:
-			if h.bits, h.have = h.bits<<6|uint32(v), h.have+6; h.have >= 8 {
+			h.bits, h.have = h.bits<<6|uint32(v), h.have+6
+			if h.have >= 8 {
 				h.have -= 8
 				e.binHexOctet(byte(h.bits >> h.have))
 			}
@@ -129,7 +130,8 @@ func (e *embedded) binHexPut(c byte, n int) {
 			continue
 		case binHexDataSum:
 			k := min(int64(n), h.left)
-			if n, h.left = n-int(k), h.left-k; h.left == 0 {
+			n, h.left = n-int(k), h.left-k
+			if h.left == 0 {
 				h.fork(binHexResource, h.rsrc)
 			}
 			continue
@@ -146,7 +148,8 @@ func (e *embedded) binHexPut(c byte, n int) {
 			buf = append(buf, c)
 		}
 		e.out.buf = buf
-		if n, h.left = n-k, h.left-int64(k); h.left == 0 {
+		n, h.left = n-k, h.left-int64(k)
+		if h.left == 0 {
 			e.binHexForkEnd()
 		}
 	}

@@ -20,7 +20,8 @@ func (r *reader) body(b []byte) {
 	if r.leaf == nil {
 		// Text outside all parts: before the first boundary line of a multipart or after its last
 		// one. White space at its beginning is left out.
-		if b = bytes.TrimLeft(b, " \t\r\n"); len(b) == 0 {
+		b = bytes.TrimLeft(b, " \t\r\n")
+		if len(b) == 0 {
 			return
 		}
 		name := "0"

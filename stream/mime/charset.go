@@ -156,7 +156,8 @@ func appendValid(dst, b []byte) []byte {
 	for len(b) > 0 {
 		n := validPrefix(b)
 		dst = append(dst, b[:n]...)
-		if b = b[n:]; len(b) > 0 {
+		b = b[n:]
+		if len(b) > 0 {
 			dst = append(dst, "\uFFFD"...)
 			b = b[1:]
 		}

@@ -126,7 +126,8 @@ func (d *der) write(b []byte, emit func([]byte)) {
 		}
 		b = b[n:]
 		d.pos += int64(n)
-		if d.body -= int64(n); d.body == 0 {
+		d.body -= int64(n)
+		if d.body == 0 {
 			d.ended()
 		}
 	}
@@ -160,7 +161,8 @@ func (d *der) element() {
 	}
 	end := int64(-1)
 	if length >= 0 {
-		if end = d.pos + length; end < d.pos || end > d.limit() {
+		end = d.pos + length
+		if end < d.pos || end > d.limit() {
 			d.lost()
 			return
 		}

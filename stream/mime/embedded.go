@@ -103,7 +103,8 @@ func (e *embedded) write(b []byte) {
 // search returns the offset of the next line in b that may begin a file, or len(b).
 func (e *embedded) search(b []byte) int {
 	for at := 0; ; {
-		if at += firstLine.Find(b[at:]) + 1; at > len(b) {
+		at += firstLine.Find(b[at:]) + 1
+		if at > len(b) {
 			e.within = b[len(b)-1] != '\n'
 			return len(b)
 		}

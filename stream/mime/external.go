@@ -17,7 +17,8 @@ const externalLinks = 16
 func (p *params) external(list []string) []string {
 	for _, url := range p.get("url") {
 		// Long URLs are folded, which leaves blanks in them.
-		if url = strings.Join(strings.Fields(url), ""); url != "" {
+		url = strings.Join(strings.Fields(url), "")
+		if url != "" {
 			list = append(list, url)
 		}
 	}

@@ -101,7 +101,8 @@ func blockSize(b []byte) int {
 		at++
 	}
 	for at := 0; ; {
-		if at += dashLine.Find(b[at:]) + 1; at > len(b) {
+		at += dashLine.Find(b[at:]) + 1
+		if at > len(b) {
 			return len(b)
 		}
 		if mayBeDashes(b[at:]) {
@@ -238,7 +239,8 @@ func (f *feed) count(n int) bool {
 	if times == 0 {
 		return true
 	}
-	if p.work += times * n; p.work <= p.limits.Work {
+	p.work += times * n
+	if p.work <= p.limits.Work {
 		return true
 	}
 	if !p.spent {

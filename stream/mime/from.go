@@ -10,7 +10,8 @@ func (h *header) checkFrom() (detail string) {
 		if h.fields[i].what != fromField {
 			continue
 		}
-		if fields++; fields > 1 {
+		fields++
+		if fields > 1 {
 			return "several fields"
 		}
 		switch n := addresses(h.value(&h.fields[i])); {

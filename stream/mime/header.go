@@ -287,7 +287,8 @@ func (r *reader) oddLine(b []byte, kind lineKind, nameEnd, value int) {
 		r.more(b)
 	case kind == lineBare:
 		n := len(h.fields)
-		if r.startField(b, nameEnd, value, true); len(h.fields) > n {
+		r.startField(b, nameEnd, value, true)
+		if len(h.fields) > n {
 			h.fields[n].bare = true
 		}
 	default:

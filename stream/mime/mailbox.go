@@ -42,7 +42,8 @@ func NextMailbox(list []byte) (m Mailbox, rest []byte) {
 			if !open {
 				n = quoteEnd(list[i:])
 			}
-			if open = n < 0; !open {
+			open = n < 0
+			if !open {
 				i += n + 1
 			}
 			continue

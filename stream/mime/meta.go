@@ -16,7 +16,8 @@ func findMeta(head []byte) string {
 		if i < 0 {
 			return ""
 		}
-		if head = head[i:]; !isTag(head, "<meta") {
+		head = head[i:]
+		if !isTag(head, "<meta") {
 			head = head[1:]
 			continue
 		}
@@ -42,7 +43,8 @@ func labelAfter(tag, key []byte) string {
 			return ""
 		}
 		tag = rest
-		if rest = bytes.TrimLeft(rest, blanks); len(rest) == 0 || rest[0] != '=' {
+		rest = bytes.TrimLeft(rest, blanks)
+		if len(rest) == 0 || rest[0] != '=' {
 			continue
 		}
 		rest = bytes.TrimLeft(rest[1:], blanks+`"'`)

@@ -205,7 +205,8 @@ func commentEnd(b []byte) int {
 		case '(':
 			depth++
 		case ')':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return i + 1
 			}
 		}
@@ -321,7 +322,8 @@ func quoteEnd(b []byte) int {
 		if n < 0 {
 			return -1
 		}
-		if i += n; b[i] == '"' {
+		i += n
+		if b[i] == '"' {
 			return i
 		}
 		i++

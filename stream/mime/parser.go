@@ -78,7 +78,8 @@ func (p *Parser) defect(part *Part, d Defect) {
 	if p.defects == nil {
 		p.defects = make(map[Defect]int)
 	}
-	if p.defects[d]++; p.defects[d] <= defectsTold {
+	p.defects[d]++
+	if p.defects[d] <= defectsTold {
 		p.Sink.Defect(part, d)
 	}
 }

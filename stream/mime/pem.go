@@ -28,7 +28,8 @@ func (a *armour) reset() {
 
 func (a *armour) write(b []byte) {
 	if a.state == armourStart {
-		if b = bytes.TrimLeft(b, " \t\r\n"); len(b) == 0 {
+		b = bytes.TrimLeft(b, " \t\r\n")
+		if len(b) == 0 {
 			return
 		}
 		a.state = armourText

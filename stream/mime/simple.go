@@ -18,7 +18,8 @@ func splitSimple(b []byte) (head []byte, list [4]simpleParam, ok bool) {
 		return nil, list, false
 	}
 	for n := 0; more; n++ {
-		if b = bytes.TrimLeft(b, blanks); len(b) == 0 {
+		b = bytes.TrimLeft(b, blanks)
+		if len(b) == 0 {
 			return head, list, n > 0
 		}
 		name, rest, found := bytes.Cut(b, []byte("="))

@@ -110,7 +110,8 @@ func (l *leaf) inflateZlib() error {
 	r := bufio.NewReader(bytes.NewReader(b[2:]))
 	sum := adler32.New()
 	err := inflate.Decode(r, func(b []byte) error {
-		if p.inflated += len(b); p.inflated > inflated {
+		p.inflated += len(b)
+		if p.inflated > inflated {
 			return errInflated
 		}
 		l.openSigned()

@@ -70,7 +70,8 @@ func (s *textStream) flush(emit func([]byte)) {
 // utf8 decodes UTF-8. Valid text is emitted without a copy.
 func (s *textStream) utf8(b []byte, emit func([]byte)) {
 	for len(s.held) > 0 && len(b) > 0 {
-		if s.held = append(s.held, b[0]); !utf8.FullRune(s.held) {
+		s.held = append(s.held, b[0])
+		if !utf8.FullRune(s.held) {
 			b = b[1:]
 			continue
 		}
@@ -100,7 +101,8 @@ func (s *textStream) utf8(b []byte, emit func([]byte)) {
 		} else {
 			s.buf = append(s.buf, b[:n]...)
 		}
-		if b = b[n:]; len(b) > 0 {
+		b = b[n:]
+		if len(b) > 0 {
 			if !utf8.FullRune(b) {
 				s.held = append(s.held, b...)
 				break

@@ -107,7 +107,8 @@ func (t *tnef) write(b []byte) {
 			n := int(min(t.left, int64(len(b))))
 			t.take(b[:n])
 			b = b[n:]
-			if t.left -= int64(n); t.left == 0 {
+			t.left -= int64(n)
+			if t.left == 0 {
 				t.complete()
 				t.state = tnefSum
 			}
@@ -117,7 +118,8 @@ func (t *tnef) write(b []byte) {
 		size := [...]int{tnefSignature: 6, tnefHead: 9, tnefSum: 2}[t.state]
 		n := min(size-len(t.head), len(b))
 		t.head = append(t.head, b[:n]...)
-		if b = b[n:]; len(t.head) == size {
+		b = b[n:]
+		if len(t.head) == size {
 			t.fixed()
 			t.head = t.head[:0]
 		}
@@ -128,7 +130,8 @@ func (t *tnef) write(b []byte) {
 func (t *tnef) fixed() {
 	switch t.state {
 	case tnefSignature:
-		if t.state = tnefHead; !bytes.HasPrefix(t.head, []byte(tnefMark)) {
+		t.state = tnefHead
+		if !bytes.HasPrefix(t.head, []byte(tnefMark)) {
 			t.note(Middle, "no signature")
 			t.state = tnefOver
 		}
@@ -142,7 +145,8 @@ func (t *tnef) fixed() {
 		t.left = int64(binary.LittleEndian.Uint32(t.head[5:]))
 		t.sum, t.cut = 0, false
 		t.opens()
-		if t.state = tnefValue; t.left == 0 {
+		t.state = tnefValue
+		if t.left == 0 {
 			t.complete()
 			t.state = tnefSum
 		}
@@ -183,7 +187,8 @@ func (t *tnef) take(b []byte) {
 	switch a := &t.att; t.id {
 	case attData:
 		if !a.streaming {
-			if a.data, b = t.hold(a.data, b); len(b) == 0 {
+			a.data, b = t.hold(a.data, b)
+			if len(b) == 0 {
 				return
 			}
 			f := t.file(nil)
@@ -326,7 +331,8 @@ func (t *tnef) rtf(v []byte) {
 // textsOf returns an 8-bit string as UTF-8, once for each charset that it may have, without NULs at
 // its end.
 func textsOf(b []byte, label string) []string {
-	if b = bytes.TrimRight(b, "\x00"); len(b) == 0 {
+	b = bytes.TrimRight(b, "\x00")
+	if len(b) == 0 {
 		return nil
 	}
 	list := []string{string(charset{}.toUTF8(nil, b))}

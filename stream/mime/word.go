@@ -55,7 +55,8 @@ func decodeWords(dst, value []byte) ([]byte, []Defect) {
 
 // unfold returns value without line ends. It copies only if there are any.
 func unfold(value []byte) []byte {
-	if value = bytes.TrimSuffix(value, []byte("\r\n")); bytes.IndexByte(value, '\n') < 0 {
+	value = bytes.TrimSuffix(value, []byte("\r\n"))
+	if bytes.IndexByte(value, '\n') < 0 {
 		return value
 	}
 	joined := make([]byte, 0, len(value))
@@ -78,7 +79,8 @@ func findWord(b []byte, ends bool) (at, n int, w word) {
 			return 0, 0, word{}
 		}
 		at += i
-		if n, w = parseWord(b[at:], ends); n > 0 {
+		n, w = parseWord(b[at:], ends)
+		if n > 0 {
 			return at, n, w
 		}
 		at += 2
@@ -221,7 +223,8 @@ func appendHex(dst, b []byte, mark byte) (_ []byte, bad bool) {
 			return append(dst, b...), bad
 		}
 		dst = append(dst, b[:i]...)
-		if b = b[i:]; len(b) >= 3 && hexValue[b[1]]|hexValue[b[2]] >= 0 {
+		b = b[i:]
+		if len(b) >= 3 && hexValue[b[1]]|hexValue[b[2]] >= 0 {
 			dst, b = append(dst, byte(hexValue[b[1]]<<4|hexValue[b[2]])), b[3:]
 		} else {
 			dst, b, bad = append(dst, mark), b[1:], true

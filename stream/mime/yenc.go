@@ -76,7 +76,8 @@ func (e *embedded) yEncLine(line []byte, first bool) bool {
 		for _, c := range line[:n] {
 			buf = append(buf, c-42)
 		}
-		if line = line[n:]; len(line) > 0 {
+		line = line[n:]
+		if len(line) > 0 {
 			y.escaped = line[0] == '='
 			line = line[1:]
 		}

@@ -35,7 +35,8 @@ func (d *loose64) append(dst, src []byte) []byte {
 		case padding64:
 			d.have = 0
 		default:
-			if d.bits, d.have = d.bits<<6|uint32(v), d.have+6; d.have >= 8 {
+			d.bits, d.have = d.bits<<6|uint32(v), d.have+6
+			if d.have >= 8 {
 				d.have -= 8
 				dst = append(dst, byte(d.bits>>d.have))
 			}

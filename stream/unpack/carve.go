@@ -133,7 +133,8 @@ func (c *carver) search(b []byte, n int) bool {
 		}
 	}
 	c.passed += int64(end)
-	if c.marked = end < n; c.marked {
+	c.marked = end < n
+	if c.marked {
 		c.held.hold(&c.out, b[end:])
 	}
 	return c.marked
@@ -211,7 +212,8 @@ func (c *carver) emitZips(b []byte) {
 	var zips []part // from the last to the first
 	for to := len(b); start >= 0; start = zipStart(b, end) {
 		zips = append(zips, part{start, to, isCut(b, end)})
-		if end = bytes.LastIndex(b[:start], []byte(sigEnd)); end < 0 || c.stores {
+		end = bytes.LastIndex(b[:start], []byte(sigEnd))
+		if end < 0 || c.stores {
 			break
 		}
 		to = min(start, end+endSize+le16(b, end+20))

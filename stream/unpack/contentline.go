@@ -190,17 +190,20 @@ func (p *property) end(out *emitter) {
 	comma := bytes.IndexByte(value[:min(len(value), 2<<10)], ',')
 	switch {
 	case p.qp:
-		if b = unescape(b, '='); !p.holdsFile() {
+		b = unescape(b, '=')
+		if !p.holdsFile() {
 			p.text(out, b)
 			return
 		}
 	case hasFold(value, "data:") && comma > 0:
 		declared := strings.ToLower(string(bytes.ReplaceAll(value[len("data:"):comma], []byte(`\`), nil)))
 		typ, rest, _ := strings.Cut(declared, ";")
-		if typ = strings.TrimSpace(typ); typ != "" {
+		typ = strings.TrimSpace(typ)
+		if typ != "" {
 			p.types = append(p.types, typ)
 		}
-		if b = value[comma+1:]; strings.Contains(rest, "base64") {
+		b = value[comma+1:]
+		if strings.Contains(rest, "base64") {
 			b = new(loose64).append(b[:0], b)
 		} else {
 			b = unescape(b, '%')

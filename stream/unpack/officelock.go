@@ -39,7 +39,8 @@ func (o *office) unlock(pack *cfbNode) bool {
 		if n.kind != cfbStream || n.parent != pack.parent || !strings.EqualFold(n.name, "EncryptionInfo") {
 			continue
 		}
-		if o.b.locks++; o.b.locks > maxLocks {
+		o.b.locks++
+		if o.b.locks > maxLocks {
 			return false
 		}
 		var open func(b []byte)

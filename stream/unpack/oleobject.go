@@ -35,7 +35,8 @@ func parsePackage(b []byte) (names []string, data []byte, ok bool) {
 		names = addName(addName(addName(names, label), source), temporary)
 	}
 	add(label, source, temporary)
-	if r.take(size); kind == embedded { // newer versions of Windows repeat the names in UTF-16, and these can differ
+	r.take(size)
+	if kind == embedded { // newer versions of Windows repeat the names in UTF-16, and these can differ
 		temporary, label, source = r.wideName(), r.wideName(), r.wideName()
 		add(label, source, temporary)
 	}
@@ -82,7 +83,8 @@ func parseOLE1(b []byte) (class string, data []byte, ok bool) {
 	r.counted()
 	r.counted()
 	n := int(le32(r.take(4), 0))
-	if data = r.b; n > 0 && n < len(data) { // Word ignores a wrong size
+	data = r.b
+	if n > 0 && n < len(data) { // Word ignores a wrong size
 		data = data[:n]
 	}
 	return class, data, !r.bad && kind == embedded

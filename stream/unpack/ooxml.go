@@ -112,7 +112,8 @@ func (p *xmlPart) past(mark string) bool {
 			p.fieldText(b, mark)
 		}
 		last += string(b[max(0, len(b)-len(mark)):])
-		if last = last[max(0, len(last)-len(mark)):]; err == nil && last == mark {
+		last = last[max(0, len(last)-len(mark)):]
+		if err == nil && last == mark {
 			return true
 		}
 		if err != nil && err != bufio.ErrBufferFull {
@@ -258,7 +259,8 @@ func (u *untilTag) Read(p []byte) (int, error) {
 		if n > 0 {
 			return u.r.Read(p[:n])
 		}
-		if u.found = !u.skip(); u.found {
+		u.found = !u.skip()
+		if u.found {
 			return 0, io.EOF
 		}
 	}

@@ -132,7 +132,8 @@ func vbaModules(dir []byte) (list []vbaModule, whole bool) {
 // still visible after compression. whole is set if it is at the offset, and undamaged.
 func vbaSource(stream []byte, offset int) (source []byte, whole bool) {
 	if offset >= 0 && offset < len(stream) {
-		if source, whole = decompressVBA(stream[offset:], ovbaSource); len(source) > 0 {
+		source, whole = decompressVBA(stream[offset:], ovbaSource)
+		if len(source) > 0 {
 			return source, whole
 		}
 	}

@@ -99,7 +99,8 @@ func readPDF(out *emitter, data []byte) {
 	}
 	defer func() { out.b.free(p.memory) }()
 	for at := range places(data, "endstream") {
-		if p.ends = append(p.ends, at); len(p.ends) == pdfKept {
+		p.ends = append(p.ends, at)
+		if len(p.ends) == pdfKept {
 			break
 		}
 	}
@@ -134,7 +135,8 @@ func (p *pdf) room() bool {
 func (p *pdf) scan() {
 	n := 0
 	for at := range places(p.data, "obj") {
-		if n++; p.work <= 0 || n%256 == 1 && !p.out.b.inTime() {
+		n++
+		if p.work <= 0 || n%256 == 1 && !p.out.b.inTime() {
 			break
 		}
 		if num, gen, ok := p.objectNumber(at); ok {

@@ -113,7 +113,8 @@ func (s pdfSecurity) key(id []byte) []byte {
 	}
 	key := hashed(md5.New(), []byte(pdfPad), owner[:32], binary.LittleEndian.AppendUint32(nil, uint32(s["P"].n)), id, plain)
 	if revision < 3 {
-		if key = key[:n]; len(user) >= 32 && bytes.Equal(rc4ed(key, []byte(pdfPad)), user[:32]) {
+		key = key[:n]
+		if len(user) >= 32 && bytes.Equal(rc4ed(key, []byte(pdfPad)), user[:32]) {
 			return key
 		}
 		return nil

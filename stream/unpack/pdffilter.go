@@ -131,7 +131,8 @@ func fromHex(r *bufio.Reader) io.Reader {
 	var buf []byte
 	return &pieces{next: func() ([]byte, error) {
 		b, err := r.ReadSlice('>')
-		if buf = h.append(buf[:0], b); err == bufio.ErrBufferFull {
+		buf = h.append(buf[:0], b)
+		if err == bufio.ErrBufferFull {
 			return buf, nil
 		}
 		if h.half {

@@ -123,7 +123,8 @@ func (l *pdfLexer) literal() []byte {
 		case '(':
 			depth++
 		case ')':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				l.at++
 				return l.b[from : l.at-1]
 			}

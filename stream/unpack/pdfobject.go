@@ -59,7 +59,8 @@ func (p *pdf) object(b []byte, at, num, gen int, packed bool) {
 		case pdfDictOpen:
 			d := o.dict()
 			p.launches.define(num, d.targets)
-			if top = &d; num == 0 && !packed || d.kind == "XRef" {
+			top = &d
+			if num == 0 && !packed || d.kind == "XRef" {
 				p.addID(d.id)
 			}
 		case pdfString, pdfHex:
@@ -104,7 +105,8 @@ func (o *pdfObject) next() pdfToken {
 		case pdfWord:
 			word := string(t.text)
 			o.stream = word == "stream" && o.num > 0 && !o.packed
-			if o.ended = o.stream || word == "endobj" || word == "obj"; o.ended {
+			o.ended = o.stream || word == "endobj" || word == "obj"
+			if o.ended {
 				return pdfToken{}
 			}
 		}
@@ -183,7 +185,8 @@ func (o *pdfObject) take(d *pdfDict, key string, t pdfToken) {
 // copied, since the stream is freed.
 func (o *pdfObject) value(t pdfToken) pdfValue {
 	if o.packed {
-		if o.p.copied += len(t.text); o.p.copied > pdfStrings {
+		o.p.copied += len(t.text)
+		if o.p.copied > pdfStrings {
 			t.text = nil
 		}
 		t.text = bytes.Clone(t.text)

@@ -38,7 +38,8 @@ func (p *pdf) raw(s *pdfStream) [][]byte {
 	if len(s.filters) > 0 {
 		data = far
 	}
-	if p.claimed += len(data); p.claimed > max(shareFrom, pdfShare*len(p.data)) {
+	p.claimed += len(data)
+	if p.claimed > max(shareFrom, pdfShare*len(p.data)) {
 		p.out.b.exhaust(RuleBomb, Exhausted, "overlap")
 		p.out.alive()
 		return nil

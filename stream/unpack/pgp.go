@@ -64,7 +64,8 @@ type pgpArmour struct {
 func (a *pgpArmour) line() (line []byte, first bool, err error) {
 	first = !a.mid
 	line, err = a.r.ReadSlice('\n')
-	if a.mid = err == bufio.ErrBufferFull; a.mid {
+	a.mid = err == bufio.ErrBufferFull
+	if a.mid {
 		err = nil
 	}
 	return line, first, err

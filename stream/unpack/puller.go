@@ -70,7 +70,8 @@ func (p *puller) Write(b []byte) {
 		}
 		k := copy(p.feed.block[p.n:], b)
 		b = b[k:]
-		if p.n += k; p.n == blockSize {
+		p.n += k
+		if p.n == blockSize {
 			p.n = 0
 			p.resume(p.feed.block[:])
 		}

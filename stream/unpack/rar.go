@@ -190,7 +190,8 @@ func (r *rar) unpack(i int) (err error) {
 
 // open makes a decoder for an archive that consists of these blocks.
 func (r *rar) open(blocks ...[]byte) (*rardecode.Reader, error) {
-	if r.out.b.rars++; r.out.b.rars > maxRARs {
+	r.out.b.rars++
+	if r.out.b.rars > maxRARs {
 		r.out.b.exhaust(RuleEntries, Exhausted, "rar")
 		return nil, errStop
 	}

@@ -242,7 +242,8 @@ func (r *rar) file5(service bool, v, extra rarVints, flags uint64, at, from int,
 	v.next() // system
 	name := v.next()
 	e.names = []string{string(v[:min(name, uint64(len(v)))])}
-	if e.service = service; service {
+	e.service = service
+	if service {
 		if e.names[0] != rarStream {
 			return
 		}

@@ -198,7 +198,8 @@ func (r *rtf) open(p rtfPlace) {
 	if r.place == rtfObject {
 		return
 	}
-	if r.place = p; p > rtfObject {
+	r.place = p
+	if p > rtfObject {
 		r.field = r.field[:0]
 	}
 }

@@ -191,7 +191,8 @@ func (t *tarReader) invalid() {
 
 // name keeps a name for the next entry.
 func (t *tarReader) name(b []byte) {
-	if t.names = addName(t.names, b); len(t.names) > tarNames {
+	t.names = addName(t.names, b)
+	if len(t.names) > tarNames {
 		t.names = slices.Delete(t.names, 0, 1)
 	}
 }
@@ -204,7 +205,8 @@ func (t *tarReader) extended(b []byte) {
 		n, err := strconv.Atoi(string(length))
 		if err != nil || n <= len(length) || n > len(b) || b[n-1] != '\n' {
 			t.invalid()
-			if n = bytes.IndexByte(b, '\n') + 1; n == 0 {
+			n = bytes.IndexByte(b, '\n') + 1
+			if n == 0 {
 				n = len(b)
 			}
 		}

@@ -56,7 +56,8 @@ func places(b []byte, mark string) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for at := 0; ; at++ {
 			i := bytes.Index(b[at:], []byte(mark))
-			if at += i; i < 0 || !yield(at) {
+			at += i
+			if i < 0 || !yield(at) {
 				return
 			}
 		}

@@ -108,7 +108,8 @@ type macros struct {
 const vbaMatched = 256 << 10
 
 func (m *macros) match(pattern *regexp.Regexp, b []byte) bool {
-	if m.budget.matched += len(b) + 1; m.budget.matched > vbaMatched {
+	m.budget.matched += len(b) + 1
+	if m.budget.matched > vbaMatched {
 		m.partial = true
 		return false
 	}

@@ -49,7 +49,8 @@ func unXZ(out *emitter, r *bufio.Reader, sum io.Writer) (n int64, err error) {
 				break
 			}
 			k, err := xzBlock(out, r, check, sum)
-			if n += k; err != nil {
+			n += k
+			if err != nil {
 				return n, err
 			}
 		}

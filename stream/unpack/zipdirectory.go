@@ -255,7 +255,8 @@ func (z *zipReader) clearFlag(e *zipRow) {
 // being decrypted. The budget counts it as unpacked. Encrypted data hardly ever
 // passes: a stored entry is longer, and deflate soon finds an invalid code.
 func (z *zipReader) plain(h zipHeader, data int64) bool {
-	if h.flags &^= flagEncrypted; !h.readable() || h.method == methodStored && h.packed != h.size {
+	h.flags &^= flagEncrypted
+	if !h.readable() || h.method == methodStored && h.packed != h.size {
 		return false
 	}
 	quiet := &emitter{b: z.out.b, s: nowhere{}, m: &Member{}}
@@ -344,7 +345,8 @@ func (z *zipReader) directoryAt(off int64, bases []int64) {
 		return
 	}
 	z.mismatch("directory")
-	if z.further++; z.further > maxDirectories {
+	z.further++
+	if z.further > maxDirectories {
 		return
 	}
 	defer func(before int64) { z.dirStart = before }(z.dirStart)
@@ -381,7 +383,8 @@ func (z *zipReader) unpackAgain(e *zipRow) {
 		z.out.note(RuleUnsupported, Unsupported, "size")
 	} else {
 		var locked bool
-		if data, locked = z.dataOf(e.offset, &h); data >= 0 && !locked && h.method != methodAES && h.encrypted() {
+		data, locked = z.dataOf(e.offset, &h)
+		if data >= 0 && !locked && h.method != methodAES && h.encrypted() {
 			// Programs that use the local header read it without a password.
 			z.mismatch("flag")
 			h.flags &^= flagEncrypted

@@ -122,7 +122,8 @@ func (u *session) appendXForward(b []byte) ([]byte, int) {
 	at := len(b)
 	b = append(b, "XFORWARD"...)
 	head := len(b)
-	if b = u.holder.appendTo(b, u.ehlo.XForwardAttrs); len(b) == head {
+	b = u.holder.appendTo(b, u.ehlo.XForwardAttrs)
+	if len(b) == head {
 		return b[:at], 0
 	}
 	return append(b, "\r\n"...), 1

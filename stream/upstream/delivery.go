@@ -110,7 +110,8 @@ func (d *Delivery) offer(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, err
 		d.checkRecipients(to, replies)
 		began := d.servers.now()
 		err = d.session.recipients(ctx, to, replies, deadline)
-		if d.servers.answered(d.session, began, err); err != nil {
+		d.servers.answered(d.session, began, err)
+		if err != nil {
 			d.failed(err, replies)
 		}
 	}

@@ -71,7 +71,8 @@ func (p *Servers) dialAddress(ctx context.Context, pl *pool, r *request, addr ne
 		if fault == nil {
 			return u, nil
 		}
-		if offer, again = pl.nextOffer(offer, fault); !again || ctx.Err() != nil {
+		offer, again = pl.nextOffer(offer, fault)
+		if !again || ctx.Err() != nil {
 			return nil, fault
 		}
 		p.dialled(ctx, pl.route.Name, dialTLS)

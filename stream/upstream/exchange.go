@@ -62,7 +62,8 @@ func (u *session) next(fast int) (wire.Reply, error) {
 	if len(u.unsent) > 0 {
 		n := bytes.IndexByte(u.unsent, '\n') + 1
 		line := u.unsent[:n]
-		if u.unsent = u.unsent[n:]; len(u.unsent) == 0 {
+		u.unsent = u.unsent[n:]
+		if len(u.unsent) == 0 {
 			u.unsent = nil
 		}
 		if err := u.write(line); err != nil {
@@ -140,7 +141,8 @@ func (u *session) read(fast int) (wire.Reply, error) {
 				return wire.Reply{}, u.fault(errReplyGarbled)
 			}
 		}
-		if looked = len(b); looked > wire.MaxReply {
+		looked = len(b)
+		if looked > wire.MaxReply {
 			return wire.Reply{}, u.fault(errReplyGarbled)
 		}
 		if err := u.c.Fill(&u.in); err != nil {

@@ -136,7 +136,8 @@ func (h *host) unreserve(client *Client) {
 		return
 	}
 	client.holds.Add(-1)
-	if h.nets[client.Net]--; h.nets[client.Net] <= 0 {
+	h.nets[client.Net]--
+	if h.nets[client.Net] <= 0 {
 		delete(h.nets, client.Net)
 	}
 }

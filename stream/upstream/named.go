@@ -68,7 +68,8 @@ func (n *namedServers) follow(routes []*policy.Route, lessons *lessons) (due []n
 	}
 	for _, rt := range removed {
 		eachServer(rt, func(key namedKey, _ policy.Server) {
-			if n.servers[key].routes--; n.servers[key].routes == 0 {
+			n.servers[key].routes--
+			if n.servers[key].routes == 0 {
 				delete(n.servers, key)
 			}
 		})

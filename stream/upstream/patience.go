@@ -204,11 +204,13 @@ func (ws *waits) end(t *ticket, answered bool) bool {
 		if w.scout == t {
 			w.scout = nil
 		}
-		if w.waiters[t.keys[0]]--; w.waiters[t.keys[0]] == 0 {
+		w.waiters[t.keys[0]]--
+		if w.waiters[t.keys[0]] == 0 {
 			delete(w.waiters, t.keys[0])
 		}
 		if len(w.waiters) == 0 {
-			if w.waiters = nil; !w.late && !now.Before(w.learnedTo) {
+			w.waiters = nil
+			if !w.late && !now.Before(w.learnedTo) {
 				delete(ws.known, key)
 			}
 		}

@@ -24,7 +24,8 @@ func (p *Servers) Reach(ctx context.Context, settings *Settings, rt *policy.Rout
 	faults, works := make([]*dialError, len(pools)), make([]bool, len(pools))
 	several(len(pools), func(i int) {
 		var u *session
-		if u, faults[i] = p.dial(ctx, ctx, pools[i], &request{settings: settings, deadline: until, dialling: until}); faults[i] != nil {
+		u, faults[i] = p.dial(ctx, ctx, pools[i], &request{settings: settings, deadline: until, dialling: until})
+		if faults[i] != nil {
 			return
 		}
 		u.unbind()

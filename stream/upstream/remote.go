@@ -122,7 +122,8 @@ func (r *Relay) acquire(ctx context.Context, rt *policy.Route, req request) (*se
 		if err != nil {
 			return nil, nil, err
 		}
-		if far.host, far.refusal = set.first(), nil; far.found != nil {
+		far.host, far.refusal = set.first(), nil
+		if far.found != nil {
 			far.found(set)
 		}
 		req.renew = req.renew || far.isAtTwin() // its kept sessions may be with the avoided address

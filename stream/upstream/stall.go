@@ -53,7 +53,8 @@ func (s *stall) seal(u *session) bool {
 	if s.hurry.Err() != nil || !s.sealed && !s.spare() {
 		return false
 	}
-	if s.sealed = true; s.mayLeave {
+	s.sealed = true
+	if s.mayLeave {
 		u.hurry = s.hurry
 	}
 	return true

@@ -169,7 +169,8 @@ func (u *session) data(ctx context.Context, deadline time.Time) (wire.Reply, err
 	if err := u.endGroup(); err != nil || r.Code != 354 {
 		return r, err
 	}
-	if u.on(goAhead); u.state == broken { // a 421 followed the 354
+	u.on(goAhead)
+	if u.state == broken { // a 421 followed the 354
 		return r, u.fault(errGone)
 	}
 	return r, nil

@@ -37,12 +37,14 @@ scan:
 			quoted = !quoted
 		case quoted:
 		case c == '(':
-			if comments++; end < 0 && len(trimBlank(b[start:i])) > 0 {
+			comments++
+			if end < 0 && len(trimBlank(b[start:i])) > 0 {
 				end = i
 			}
 		case comments > 0:
 			if c == ')' {
-				if comments--; end < 0 {
+				comments--
+				if end < 0 {
 					start = i + 1
 				}
 			}
@@ -55,7 +57,8 @@ scan:
 			if open > 0 {
 				open--
 			}
-			if closed = true; end < 0 {
+			closed = true
+			if end < 0 {
 				end = i
 			}
 		case isBlank(c):

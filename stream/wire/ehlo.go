@@ -132,7 +132,8 @@ func (e *EHLO) addLimit(param string) {
 // addUpper adds words to list in upper case, except those that it already has.
 func addUpper(list, words []string) []string {
 	for _, word := range words {
-		if word = upper(word); !slices.Contains(list, word) {
+		word = upper(word)
+		if !slices.Contains(list, word) {
 			list = append(list, word)
 		}
 	}

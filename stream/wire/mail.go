@@ -102,7 +102,8 @@ func (m *Mail) setRequireTLS(_ []byte, offered Extensions) error {
 }
 
 func (m *Mail) setRet(value []byte, _ Extensions) error {
-	if m.Ret = upper(value); !goodRet(m.Ret) {
+	m.Ret = upper(value)
+	if !goodRet(m.Ret) {
 		return ErrParamValue
 	}
 	return nil

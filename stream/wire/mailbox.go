@@ -129,7 +129,8 @@ func parseQuoted(b []byte) (local string, rest []byte, err error) {
 			return string(meaning[:n]), b[i+1:], nil
 		}
 		if c == '\\' {
-			if i++; i == len(b) || b[i] >= 0x80 {
+			i++
+			if i == len(b) || b[i] >= 0x80 {
 				return "", nil, ErrPath
 			}
 			c = b[i]

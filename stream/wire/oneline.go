@@ -31,13 +31,15 @@ func OneLine(text string, size int) string {
 		case unicode.In(r, unicode.Cf, unicode.Co):
 			continue
 		case unicode.In(r, unicode.Mn, unicode.Me):
-			if marks++; marks > maxMarks {
+			marks++
+			if marks > maxMarks {
 				continue
 			}
 		default:
 			marks = 0
 		}
-		if out = append(out, r); len(out) > size && r != ' ' {
+		out = append(out, r)
+		if len(out) > size && r != ' ' {
 			return strings.TrimSpace(string(out[:size-1])) + "…"
 		}
 	}

@@ -144,7 +144,8 @@ func (c *Pages) FindLosses(q *web.Call, changes []web.Loss) web.Losses {
 		losses.Unchecked = "The stores cannot be read at present. If these addresses have stored mail, it may be hidden without being named here."
 	}
 	for _, l := range changes {
-		if l.Belongings = belongings[l.Address]; !l.IsEmpty() {
+		l.Belongings = belongings[l.Address]
+		if !l.IsEmpty() {
 			losses.All = append(losses.All, l)
 		}
 	}
@@ -188,7 +189,8 @@ func (c *Pages) handOver(q *web.Call, l web.Loss) error {
 	}
 	var copies []settings.Change
 	for _, r := range l.Entries {
-		if r.Owner = l.To; !decided[r.Name] {
+		r.Owner = l.To
+		if !decided[r.Name] {
 			copies = append(copies, r.Change)
 		}
 	}

@@ -38,7 +38,8 @@ func (c *Pages) whose(q *web.Call, holder string) (p vaultaccess.Person, err err
 		return p, web.BadInput("holder", "This must be present or former.")
 	}
 	p = vaultaccess.Person{Names: c.setup.Tenures(), Address: address, Present: holder != FormerHolder, Former: holder != PresentHolder}
-	if p.Strays = q.Who.All && !p.Present; c.setup.RecordOwner(address) == address {
+	p.Strays = q.Who.All && !p.Present
+	if c.setup.RecordOwner(address) == address {
 		p.Addresses = c.Site.Addresses(address)
 	} else if t := c.backend.TenureOf(address); t.Lent != 0 && t.To == "" {
 		p.Present = true // a colleague holds the address, so its last recipient is a former holder too
@@ -127,13 +128,15 @@ func (c *Pages) erasePerson(q *web.Call, p vaultaccess.Person, page *Erasure) (e
 		mail.recordErasure(q, p)
 	}
 	if p.Present && !page.Outside {
-		if page.SignedOut = c.gate.SignOut(q, p.Address) == nil; !page.SignedOut {
+		page.SignedOut = c.gate.SignOut(q, p.Address) == nil
+		if !page.SignedOut {
 			page.Silent = append(page.Silent, "The sessions")
 			page.Remains = "The sessions and links of this mailbox could not be ended. Erase once more later.\n" + page.Remains
 		}
 	}
 	var silent []string
-	if page.History, silent = c.eraseSubjects(q, p); silent != nil {
+	page.History, silent = c.eraseSubjects(q, p)
+	if silent != nil {
 		page.Silent = append(silent, page.Silent...)
 		page.Remains = "Subjects or file names may remain in these pods and stores, which did not answer or run an earlier version: " +
 			strings.Join(silent, ", ") + ". Erase once more later.\n" + page.Remains
@@ -201,7 +204,8 @@ func (c *Pages) passOn(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if page.Passed = &passed; q.JSON {
+	page.Passed = &passed
+	if q.JSON {
 		return passed, nil
 	}
 	return page, nil

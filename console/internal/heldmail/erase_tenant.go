@@ -159,7 +159,8 @@ func (t namedTenant) describe() string {
 			others = append(others, s.Name)
 		}
 	}
-	if slices.Sort(others); others != nil {
+	slices.Sort(others)
+	if others != nil {
 		text += " The same tenant was also called " + strings.Join(slices.Compact(others), ", ") + "."
 	}
 	return text

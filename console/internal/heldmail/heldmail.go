@@ -193,7 +193,8 @@ func (m Mail) Search(q *web.Call, mailbox string, query quarantine.Query) (quara
 	}
 	words := strings.TrimSpace(query.Text + " " + query.From)
 	if m.c.setup.HasVault() && mailbox != "" && words != "" && m.c.rights.Over(m.who, mailbox) != web.Nobody {
-		if query.InText = query.Text != "" && m.Reads(mailbox); query.InText || query.Shelf != string(vault.Held) {
+		query.InText = query.Text != "" && m.Reads(mailbox)
+		if query.InText || query.Shelf != string(vault.Held) {
 			if err := m.recordSearch(q, mailbox, query, words); err != nil {
 				return quarantine.Page{}, err
 			}
@@ -239,7 +240,8 @@ func (m Mail) ReadOutline(q *web.Call, h quarantine.Held) (*outline.Outline, err
 
 // Complete adds to o the sender and the findings of a message that Get has returned, if the vault has them.
 func (m Mail) Complete(ctx context.Context, h quarantine.Held, o *tracking.Outcome) {
-	if o.From = h.Sender; !h.IsStored() {
+	o.From = h.Sender
+	if !h.IsStored() {
 		return
 	}
 	e, _ := m.access().Shelves.Get(ctx, h.ID)

@@ -315,7 +315,8 @@ func (v *view) ReadPath(h quarantine.Held) string {
 
 func linesOf(text string) (all []string) {
 	for line := range strings.Lines(text) {
-		if line = strings.Join(strings.Fields(line), " "); line != "" {
+		line = strings.Join(strings.Fields(line), " ")
+		if line != "" {
 			all = append(all, line)
 		}
 	}

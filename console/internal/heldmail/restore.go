@@ -46,7 +46,8 @@ func (c *Pages) restoreCopies(q *web.Call) (any, error) {
 	page := &restorePage{Restored: done, Order: in}
 	page.Order.Rcpt = r.Mailbox
 	if err != nil {
-		if page.Stopped = c.log.FailureOf(err); page.Stopped.Status != http.StatusServiceUnavailable {
+		page.Stopped = c.log.FailureOf(err)
+		if page.Stopped.Status != http.StatusServiceUnavailable {
 			return nil, page.Stopped
 		}
 		page.Next, page.Left, err = in.Next, carried("left"), page.Stopped

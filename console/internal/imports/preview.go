@@ -69,7 +69,8 @@ func Run(q *web.Call, text string, page *Preview, o addrlist.Options, plan plann
 	save, err := plan(found, page)
 	page.Back, page.Seen = q.URL.EscapedPath(), page.Hash()
 	if err == nil && q.Form("do") == "confirm" {
-		if page.Changed = q.Form("seen") != page.Seen; len(page.New)+len(page.Removed) == 0 {
+		page.Changed = q.Form("seen") != page.Seen
+		if len(page.New)+len(page.Removed) == 0 {
 			page.Changed = false // the page says that there is nothing to save
 		} else if !page.Changed {
 			var next any
@@ -173,7 +174,8 @@ func GroupRemarks(found *addrlist.Result) RemarkGroups {
 			if _, is := places[key]; !is {
 				places[key], all = len(all), append(all, remarkGroup{})
 			}
-			if shown[n.Cause]++; shown[n.Cause] == 1 {
+			shown[n.Cause]++
+			if shown[n.Cause] == 1 {
 				first[n.Cause] = places[key]
 			}
 			all[places[key]].Remarks = append(all[places[key]].Remarks, r)

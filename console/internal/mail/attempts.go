@@ -57,7 +57,8 @@ func (f *folding) add(ctx context.Context, page []tracking.Outcome) (pods []trac
 		}
 		f.later, pods = append(f.later, found.Mail...), append(pods, found.Pods...)
 		f.fold()
-		if q.Next = found.Next; q.Next == "" || found.Unfinished {
+		q.Next = found.Next
+		if q.Next == "" || found.Unfinished {
 			break
 		}
 	}

@@ -23,7 +23,8 @@ const sayForged = "The address in From may be forged, so a block would hit its r
 // saveBlocks saves the blocks for the recipients of a row, with a reach.
 func (c *Pages) saveBlocks(q *web.Call, blocks []Remedy, reach string, row *tableRow, to *reviewed) error {
 	var done reviewed
-	if done.Blocked = blocks; reach != "" {
+	done.Blocked = blocks
+	if reach != "" {
 		done.Blocked, done.Narrowed = c.widenBlocks(q.Who, blocks, reach)
 	}
 	var changes []settings.Change

@@ -87,7 +87,8 @@ func (c *Pages) findCloseCalls(q *web.Call, s *search, fields url.Values) (*Mail
 		if err != nil {
 			return nil, err
 		}
-		if found = found[:min(len(found), each)]; side < 0 {
+		found = found[:min(len(found), each)]
+		if side < 0 {
 			slices.Reverse(found)
 		}
 		for _, o := range found {
@@ -120,7 +121,8 @@ func (s *search) findSide(ctx context.Context, page *MailPage, side float64) ([]
 			}
 		}
 		if found.Next == "" || found.Unfinished || try == closeTries-1 {
-			if page.Unfinished = page.Unfinished || found.Next != ""; found.Since.After(page.Since) {
+			page.Unfinished = page.Unfinished || found.Next != ""
+			if found.Since.After(page.Since) {
 				page.Since = found.Since
 			}
 			break

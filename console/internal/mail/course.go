@@ -57,7 +57,8 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 		query.Since = o.Time.Add(-heldReach)
 	}
 	for _, s := range slices.Concat(stepsOf(known.Mail)...) {
-		if query.Envelopes = append(query.Envelopes, s.Envelope); s.State.IsOpen() {
+		query.Envelopes = append(query.Envelopes, s.Envelope)
+		if s.State.IsOpen() {
 			query.Until = time.Time{}
 		}
 	}
@@ -103,7 +104,8 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 // narrowTo returns the course for some recipients. It has a row only if an attempt has followed for each of them.
 func (k course) narrowTo(recipients []tracking.Recipient) course {
 	for _, to := range recipients {
-		if k.row = k.later[to.Address].whole; k.row == nil {
+		k.row = k.later[to.Address].whole
+		if k.row == nil {
 			break
 		}
 	}

@@ -174,13 +174,15 @@ func (c *Pages) showHeld(q *web.Call) (any, error) {
 		return nil, err
 	}
 	read, err := c.held.MailFor(q.Who).ReadOutline(q, held)
-	if m.Unsorted = err != nil; read != nil {
+	m.Unsorted = err != nil
+	if read != nil {
 		m.Text, m.HiddenText = read.Text, read.Hidden
 	}
 	if !wantsTable(q) {
 		return m, nil
 	}
-	if m.Outline = read; err != nil {
+	m.Outline = read
+	if err != nil {
 		m.Unopened = c.log.FailureOf(err)
 	}
 	return m, nil

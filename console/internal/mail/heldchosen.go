@@ -103,7 +103,8 @@ func (c *Pages) treatSelection(q *web.Call, in selection) (results []treated, do
 		}
 		if err != nil {
 			t.failed = c.log.FailureOf(err)
-			if t.Error = t.failed.Text; t.failed.Status == http.StatusServiceUnavailable {
+			t.Error = t.failed.Text
+			if t.failed.Status == http.StatusServiceUnavailable {
 				down = t.failed // each of the others would wait as long, for the same answer
 			}
 		}
@@ -171,7 +172,8 @@ func (c *Pages) describeSelection(q *web.Call, do string, results []treated) *we
 			failed = t.failed
 			continue
 		}
-		if done++; t.held.IsStored() && heldActs[do].act == settings.Release {
+		done++
+		if t.held.IsStored() && heldActs[do].act == settings.Release {
 			delivered++
 		}
 		stopped = stopped || t.held.Stopped && t.Answer.State == quarantine.Released

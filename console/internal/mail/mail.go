@@ -95,7 +95,8 @@ func MessageOf(o *tracking.Outcome) Message {
 	for i, to := range o.To {
 		m.To[i] = recipient{Address: web.Plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule, part: parts[to.Address]}
 	}
-	if m.Name = web.Plain(o.HeaderFrom); o.Hold != "" {
+	m.Name = web.Plain(o.HeaderFrom)
+	if o.Hold != "" {
 		m.Name, _ = fieldtext.SplitFrom(m.Name)
 	}
 	m.Arrival = o.Arrival()
@@ -173,7 +174,8 @@ func (c *Pages) findPasted(q *web.Call) (any, error) {
 		fields.Set("q", mailquery.ReadSubject(text).Text)
 	} else if id, _ := fieldtext.ReadMessageID(text); len(text) > maxTyped && id == "" {
 		if t := mailquery.Read(text, c.rights.NowFor(q.Who)); t.Form == mailquery.Bounce {
-			if fields.Set("q", t.String()); t.Cut && err == nil {
+			fields.Set("q", t.String())
+			if t.Cut && err == nil {
 				return c.showFound(q, found) // only this page can say what was left out
 			}
 		}
@@ -310,7 +312,8 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 		return c.findCloseCalls(q, &s, fields)
 	}
 	read, verdict := s.choose(q.Context()), strings.ToLower(fields.Get("verdict"))
-	if read.refused = read.refused && verdict == "" && query.Would == ""; read.refused {
+	read.refused = read.refused && verdict == "" && query.Would == ""
+	if read.refused {
 		query.Verdict, verdict = string(tracking.Refused), string(tracking.Refused)
 	}
 	query.Attempts = !q.JSON && !read.namesIDs()

@@ -208,7 +208,8 @@ func (s *story) Authentication() (all []authResult) {
 	o := s.Outcome
 	classes := map[string]string{"pass": "pass", "fail": "bad", "softfail": "soon", "permerror": "soon"}
 	for _, r := range []authResult{{"SPF", o.Auth.SPF, remedy.SPFDomain(o), ""}, {"DKIM", o.Auth.DKIM, o.Auth.DKIMDomain, ""}, {"DMARC", o.Auth.DMARC, policy.DomainOf(o.Author), ""}} {
-		if r.Class, r.Domain = classes[r.Result], web.Plain(r.Domain); r.Result != "" {
+		r.Class, r.Domain = classes[r.Result], web.Plain(r.Domain)
+		if r.Result != "" {
 			all = append(all, r)
 		}
 	}

@@ -25,7 +25,8 @@ func (v *view) makeAllow(m *messageView, can *possible, reaches []web.MenuItem) 
 			a.Buttons = append(a.Buttons, button{Text: v.nameFor(r.Owner), Name: "owner", Value: r.Owner})
 		}
 	} else {
-		if entries, _ = v.pages.proposeEntries(v.Call.Who, settings.Allow, m.tableRow, false); len(entries) == 0 {
+		entries, _ = v.pages.proposeEntries(v.Call.Who, settings.Allow, m.tableRow, false)
+		if len(entries) == 0 {
 			return nil
 		}
 		a = v.makeListForm(m, entries[0], v.nameAllowing(entries[0]), v.Language().Text("Allow this mailing list"))

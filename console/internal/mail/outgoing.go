@@ -27,7 +27,8 @@ func (m *Message) addDeparture(o *tracking.Outcome) {
 	for i, to := range o.To {
 		m.To[i].Reply, m.To[i].TLS = web.Plain(to.Reply), to.TLS
 	}
-	if m.Reason = strings.TrimSuffix(tracking.Sentence(becauseOutgoing(o)), "."); m.isPartlySent() {
+	m.Reason = strings.TrimSuffix(tracking.Sentence(becauseOutgoing(o)), ".")
+	if m.isPartlySent() {
 		m.Reason = m.sentToSome()
 	}
 }

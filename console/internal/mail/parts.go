@@ -15,7 +15,8 @@ func (m Message) Parts() (parts []Message) {
 		if !isKnown {
 			own := MessageOf(to.part)
 			own.To = nil
-			if i = slices.IndexFunc(parts, func(p Message) bool { return p.Verdict == own.Verdict && p.Reason == own.Reason }); i < 0 {
+			i = slices.IndexFunc(parts, func(p Message) bool { return p.Verdict == own.Verdict && p.Reason == own.Reason })
+			if i < 0 {
 				i, parts = len(parts), append(parts, own)
 			}
 			places[to.part] = i

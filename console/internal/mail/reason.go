@@ -42,7 +42,8 @@ func (m *Message) addWarnings(o *tracking.Outcome) {
 		if o.Score < doubtfulScore {
 			return
 		}
-		if words, a = &m.Doubt, account.Give("", true, o.Findings); slices.ContainsFunc(o.Findings, func(f tracking.Finding) bool { return f.Score > 0 }) {
+		words, a = &m.Doubt, account.Give("", true, o.Findings)
+		if slices.ContainsFunc(o.Findings, func(f tracking.Finding) bool { return f.Score > 0 }) {
 			m.Doubt = language.Capitalise(a.Why)
 		}
 	}

@@ -86,7 +86,8 @@ func (c *Pages) review(q *web.Call, in reviewRequest) (*review, error) {
 	var blocks []web.MailBlock
 	for _, one := range r.Results {
 		for _, added := range slices.Concat(one.Allowed, one.Blocked) {
-			if r.owners = append(r.owners, c.nameOwner(added.Owner)); added.List == settings.Block {
+			r.owners = append(r.owners, c.nameOwner(added.Owner))
+			if added.List == settings.Block {
 				blocks = append(blocks, web.MailBlock{Owner: added.Owner, Entry: added.Entry, Mail: one.row.outcome})
 			}
 		}
@@ -119,7 +120,8 @@ func (c *Pages) reviewEach(q *web.Call, in reviewRequest, act func(*tableRow, *r
 			}
 		}
 		if failed != nil {
-			if one.Error = failed.Text; failed.Status == http.StatusServiceUnavailable {
+			one.Error = failed.Text
+			if failed.Status == http.StatusServiceUnavailable {
 				down = failed // each of the others would wait as long, for the same answer
 			}
 		}
@@ -206,7 +208,8 @@ func (c *Pages) proposeEntries(p *web.Person, list string, row *tableRow, ofList
 	o := row.outcome
 	allow, block := c.entriesFor(p, o), o.Origin().BlockEntry(c.backend.IsShared)
 	if row.held != nil {
-		if _, block = c.held.MailFor(p).Entries(*row.held); row.held.IsStray() {
+		_, block = c.held.MailFor(p).Entries(*row.held)
+		if row.held.IsStray() {
 			allow = nil
 		}
 	}

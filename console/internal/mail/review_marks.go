@@ -50,7 +50,8 @@ func reviewKeyOf(o *tracking.Outcome) string {
 func (c *Pages) addJudgement(p *web.Person, row *tableRow) {
 	o := row.outcome
 	row.MayJudge = o.ID != "" && reports.HasContent(o) && c.reports.MayReport(p) && (p.All || c.rights.Over(p, policy.DomainOf(c.reports.ChooseRecipient(o))) >= web.Helpdesk)
-	if row.Judged = nil; !row.MayJudge || !c.keepsReviews() {
+	row.Judged = nil
+	if !row.MayJudge || !c.keepsReviews() {
 		return
 	}
 	desk, asked := c.backend.ReportDesk(), c.findRequestTime(row)

@@ -54,7 +54,8 @@ func (r *review) Note() *web.Note {
 	default:
 		n.Head, n.Text = r.describe(sound)
 	}
-	if n.IsInChanges = r.ChangesLists() && len(sound) > 0; n.IsInChanges {
+	n.IsInChanges = r.ChangesLists() && len(sound) > 0
+	if n.IsInChanges {
 		r.describeLists(n, sound)
 	}
 	if i := slices.IndexFunc(r.Results, func(one reviewed) bool { return one.problem() != "" }); i >= 0 {
@@ -62,7 +63,8 @@ func (r *review) Note() *web.Note {
 		if len(sound) > 0 && !r.Results[i].isSpared {
 			why = "As for the others: " + why
 		}
-		if n.Class, n.Text = "soon", strings.TrimSpace(n.Text+" "+why); len(r.Done())+spared < len(r.Results) {
+		n.Class, n.Text = "soon", strings.TrimSpace(n.Text+" "+why)
+		if len(r.Done())+spared < len(r.Results) {
 			n.Class = "bad"
 		}
 	}

@@ -82,7 +82,8 @@ func (c *Pages) findUnjudged(q *web.Call, until, judged time.Time, deep bool) *r
 		}
 	}
 	r.rows = slices.DeleteFunc(r.rows, func(row *tableRow) bool {
-		if c.addJudgement(q.Who, row); row.MayJudge && row.Judged == nil {
+		c.addJudgement(q.Who, row)
+		if row.MayJudge && row.Judged == nil {
 			r.Count++
 			return false
 		}
@@ -111,7 +112,8 @@ func (c *Pages) findDailyCalls(q *web.Call, r *reviewQueue, until time.Time, dee
 			found, err := c.Mail.Search(q.Context(), query)
 			r.Incomplete = r.Incomplete || err != nil || slices.ContainsFunc(found.Pods, func(p tracking.Pod) bool { return !p.OK })
 			near = append(near, slices.DeleteFunc(found.Mail, func(o tracking.Outcome) bool { return !wanted(&o) })...)
-			if query.Next = found.Next; query.Next == "" || err != nil {
+			query.Next = found.Next
+			if query.Next == "" || err != nil {
 				return
 			}
 			if page == pages || found.Unfinished && !deep || c.setup.Now().Sub(began) > callsTime {
@@ -184,7 +186,8 @@ func chooseDailyCalls(mail []tracking.Outcome, thresholds []float64, zone *time.
 			last[key] = o
 		}
 		if isModels := backend.IsModelsCall(o); (isScoredCall(o) || isModels && reports.HasContent(o)) && (first[key] == nil || newest(o, first[key]) > 0) {
-			if first[key] = o; !isModels {
+			first[key] = o
+			if !isModels {
 				rank[o], distance[o] = rankCall(o.Score, thresholds), math.Round(math.Abs(o.Score-thresholds[0])*1000)
 			}
 		}

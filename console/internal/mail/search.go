@@ -287,7 +287,8 @@ func (s *search) runEach(ctx context.Context, r reading, base tracking.Query) ([
 		turns <- struct{}{}
 		running.Go(func() {
 			defer func() {
-				if <-turns; recover() != nil { // net/http catches only those of the handler's own goroutine
+				<-turns
+				if recover() != nil { // net/http catches only those of the handler's own goroutine
 					errs[i] = web.ErrOurs
 				}
 			}()

@@ -49,7 +49,8 @@ func (s *search) isOneAddress() bool {
 // trySubject reports whether one of the latest messages has the text as its subject, and whether there are no others.
 func (s *search) trySubject(ctx context.Context) (found, whole bool) {
 	q := (&reading{subject: s.subject}).join(s.baseOfTry(1))[0]
-	if q.Depth = SubjectDepth; q.MaxScore == nil {
+	q.Depth = SubjectDepth
+	if q.MaxScore == nil {
 		q.MaxScore = new(math.MaxFloat64) // Depth applies to pages with scores
 	}
 	result, err := s.mail.Search(ctx, q)

@@ -75,7 +75,8 @@ func (c *Pages) explainRefusal(q *web.Call) (any, error) {
 	page := &senderPage{ID: o.ID, Time: o.Time, Title: c.nameOrganisation(o), Contact: t.Contact, Waiting: end != tracking.Refused}
 	page.Outgoing, page.tenant = o.IsOutgoing(), o.Tenant
 	page.Taken = (o.Verdict == "quarantined" || o.Verdict == spooled) && o.Code < 400 || page.Waiting && o.Arrival() != ""
-	if page.Why, page.Helps = tellSender(o); page.Taken && end == tracking.Waiting {
+	page.Why, page.Helps = tellSender(o)
+	if page.Taken && end == tracking.Waiting {
 		page.Why, page.Helps = "It has waited for the recipient’s mail server.", nil
 	}
 	return page, nil
@@ -138,7 +139,8 @@ func (c *Pages) findStored(ctx context.Context, id string) (*tracking.Outcome, e
 		if len(found.Mail) > 0 && found.Mail[0].ID == id {
 			return &found.Mail[0], nil
 		}
-		if s.misses++; err != nil || found.Unfinished || hasSilent(found.Pods) {
+		s.misses++
+		if err != nil || found.Unfinished || hasSilent(found.Pods) {
 			return nil, errNotNow
 		}
 	}

@@ -48,7 +48,8 @@ func (v *view) PlanStop(rows []*tableRow) (s stopStep) {
 			s.Customers = append(s.Customers, one)
 		}
 		if row.IsTicked() && row.MayJudge {
-			if ticked++; row.Judged != nil && row.Judged.Word == "Spam" {
+			ticked++
+			if row.Judged != nil && row.Judged.Word == "Spam" {
 				reported++
 			}
 		}

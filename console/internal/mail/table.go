@@ -160,16 +160,19 @@ func (c *Pages) findHeldRows(q *web.Call, t *table) error {
 	if err != nil {
 		return err
 	}
-	if query.Limit = cmp.Or(query.Limit, tableRows); wantsWindow(q) {
+	query.Limit = cmp.Or(query.Limit, tableRows)
+	if wantsWindow(q) {
 		query.Limit = web.MaxRows
 	}
 	if t.Held, err = c.findHeld(q, heldmail.HeldShelf, mailbox, query); err != nil {
 		return err
 	}
 	held := t.Held.Held
-	if t.next = t.Held.Next; !query.Asked && !wantsWindow(q) {
+	t.next = t.Held.Next
+	if !query.Asked && !wantsWindow(q) {
 		held = slices.DeleteFunc(slices.Clone(held), func(h quarantine.Held) bool { return h.State == quarantine.Asked })
-		if query.Asked = true; query.After == "" {
+		query.Asked = true
+		if query.After == "" {
 			asked, err := c.findHeld(q, heldmail.HeldShelf, mailbox, query)
 			if err != nil {
 				return err
@@ -292,7 +295,8 @@ func (c *Pages) saveTable(q *web.Call, t *table) web.Download {
 	}
 	for _, r := range t.Rows {
 		review := ""
-		if c.addJudgement(q.Who, r); r.Judged != nil {
+		c.addJudgement(q.Who, r)
+		if r.Judged != nil {
 			review = r.Judged.Word
 		}
 		line := []string{r.Time.In(now.Location()).Format(time.RFC3339), strconv.FormatFloat(r.Score, 'f', -1, 64)}

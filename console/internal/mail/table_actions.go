@@ -79,7 +79,8 @@ func readReview(q *web.Call) reviewRequest {
 	if in.Do == settings.Block || in.Do == settings.Allow { // the other buttons of its form have no reach
 		in.Reach, in.spares = q.Form("reach"), q.Form("spare") != ""
 	}
-	if in.Undo = q.Form("undo") != ""; in.Undo && in.Do == "" {
+	in.Undo = q.Form("undo") != ""
+	if in.Undo && in.Do == "" {
 		in.IDs, in.Do = []string{q.Form("undo")}, verdictRight
 	}
 	return in
@@ -126,7 +127,8 @@ func (c *Pages) markTreated(q *web.Call, results []treated) {
 			continue
 		}
 		row := c.rowOfHeld(t.held)
-		if c.addJudgement(q.Who, row); row.Judged == nil && c.markReviewed(q, row) != nil {
+		c.addJudgement(q.Who, row)
+		if row.Judged == nil && c.markReviewed(q, row) != nil {
 			return // at worst they are offered for review
 		}
 	}

@@ -29,7 +29,8 @@ func (c *Pages) openPanel(q *web.Call, t *table) {
 	}
 	p := c.viewForStaff(q, row, c.tellStory(q, cmp.Or(row.recorded, row.outcome)))
 	p.table = t
-	if p.Place = 1 + slices.IndexFunc(t.Rows, func(r *tableRow) bool { return r.Key == row.Key }); p.Place > 1 {
+	p.Place = 1 + slices.IndexFunc(t.Rows, func(r *tableRow) bool { return r.Key == row.Key })
+	if p.Place > 1 {
 		p.Previous = t.Rows[p.Place-2].Key
 	}
 	if p.Place < len(t.Rows) {

@@ -34,10 +34,12 @@ func (c *Pages) rowOfHeld(h quarantine.Held) *tableRow {
 		ID: h.Mail, Time: h.Time, Verdict: "quarantined", Rule: h.Rule, Score: h.Score, Size: h.Size, Subject: h.Subject,
 		To: []tracking.Recipient{{Address: h.Rcpt, Code: 250}},
 	}
-	if o.Tenant, _ = c.setup.TenantOf(h.Rcpt); h.Where == quarantine.AtSender {
+	o.Tenant, _ = c.setup.TenantOf(h.Rcpt)
+	if h.Where == quarantine.AtSender {
 		o.Verdict, o.Hold = "held", h.ID
 	}
-	if o.To[0].Weight.Action = policy.Quarantine; h.ByRule {
+	o.To[0].Weight.Action = policy.Quarantine
+	if h.ByRule {
 		o.To[0].Weight.Least = policy.Quarantine
 	}
 	row := &tableRow{Message: MessageOf(o), Key: h.ID + " " + h.Rcpt, held: &h}
@@ -96,7 +98,8 @@ func (c *Pages) completeHeld(q *web.Call, row *tableRow) {
 	}
 	known := &found.Mail[0]
 	o.Findings, o.Excused, o.Auth, o.Peer, o.Pod = known.Findings, known.Excused, known.Auth, known.Peer, known.Pod
-	if o.Helo = known.Helo; !known.IsHashed() {
+	o.Helo = known.Helo
+	if !known.IsHashed() {
 		o.From, o.Author, o.Proof, o.List, o.Unvouched = known.From, known.Author, known.Proof, known.List, known.Unvouched
 	}
 	if known.Ending() == tracking.Held { // else it is another recipient's

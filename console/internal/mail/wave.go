@@ -126,7 +126,8 @@ func (c *Pages) findWave(q *web.Call, query tracking.Query, place wavePlace, fie
 	page.Read = page.describe(language.English, c.rights.NowFor(q.Who).Location())
 	page.counted = tracking.Result{Shown: map[tracking.Ending]int{}}
 	for _, m := range w.All {
-		if page.counted.Shown[m.Shown()]++; isInTab(&m, &query) {
+		page.counted.Shown[m.Shown()]++
+		if isInTab(&m, &query) {
 			page.Mail = append(page.Mail, m)
 		}
 	}
@@ -156,7 +157,8 @@ func (c *Pages) findIDs(q *web.Call, w *wave, query tracking.Query, place wavePl
 	if w.Target != nil {
 		s.Parts = &w.Target.Parts
 	}
-	if step = (origin.Found{Since: w.time, Until: w.time}); w.Comparable {
+	step = (origin.Found{Since: w.time, Until: w.time})
+	if w.Comparable {
 		step = c.backend.ReportDesk().FindCopies(q.Context(), s)
 	}
 	w.takeStep(step, place.from == 0)
@@ -282,7 +284,8 @@ func (c *Pages) findReleases(q *web.Call, w *wave, of tracking.Query, copies []t
 			return all, err
 		}
 		all.Mail = append(all.Mail, slices.DeleteFunc(found.Mail, func(o tracking.Outcome) bool { return w.copies[o.Arrival()].ID == "" })...)
-		if all.Pods, query.Next = append(all.Pods, found.Pods...), found.Next; found.Next == "" {
+		all.Pods, query.Next = append(all.Pods, found.Pods...), found.Next
+		if found.Next == "" {
 			break
 		}
 		if turn == maxTurns {

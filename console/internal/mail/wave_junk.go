@@ -34,7 +34,8 @@ func (v *view) JunkCommand(t *table) (j junkCommand) {
 		}
 		return j
 	}
-	if j.Source = w.Of; w.Source != nil {
+	j.Source = w.Of
+	if w.Source != nil {
 		j.Source = w.Source.ID
 	}
 	j.Text = strings.Join(append([]string{"sluice dovecot junk " + j.Source + j.Tenant}, sum.Except...), " --except ")

@@ -107,7 +107,8 @@ func (c *Pages) tickCopies(w *wave) {
 			s.isImitated = o.Proof == policy.Proven && claimed.Proof != policy.Proven && policy.DomainOf(o.Author) == policy.DomainOf(claimed.Author)
 		}
 		m.Copy = &likeness{Same: []string{}, Doubt: s.doubt()}
-		if m.Copy.Ticked = m.Copy.Doubt == ""; one.ID != m.ID {
+		m.Copy.Ticked = m.Copy.Doubt == ""
+		if one.ID != m.ID {
 			m.Copy.Arrival = one.ID
 		}
 		for n, has := range [...]bool{one.Text, one.File, one.Link} {

@@ -166,7 +166,8 @@ func (p *hoursPage) countHours(mail []arrival, bounds []time.Time) {
 		begin := bounds[i]
 		hour := chartColumn{Label: begin.Format(layout)}
 		if p.IsCut && p.Since.After(begin) {
-			if begin = p.Since; !begin.Before(end) && i < shownHours-1 {
+			begin = p.Since
+			if !begin.Before(end) && i < shownHours-1 {
 				continue // an empty column would say that no mail came
 			}
 		}

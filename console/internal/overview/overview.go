@@ -114,7 +114,8 @@ func (c *Pages) subjectOf(q *web.Call) (s subject, err error) {
 	name := strings.TrimPrefix(asked, policy.TenantOwner) // "tenant:" is the mail without a tenant
 	if q.Who.All || q.Who.Everywhere >= web.Admin {
 		named, _ := c.backend.CountTenants()
-		if s.Any = named > 0; asked != "" {
+		s.Any = named > 0
+		if asked != "" {
 			s.Tenant = &name
 		}
 		if name == stats.All {

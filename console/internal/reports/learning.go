@@ -274,7 +274,8 @@ func (u *upload) finish() error {
 	if err != nil {
 		return u.pages.explainLesson(err)
 	}
-	if r.Learned = &summary; !q.Who.All { // these sentences may name stores and Redis
+	r.Learned = &summary
+	if !q.Who.All { // these sentences may name stores and Redis
 		if summary.Unkept != "" {
 			summary.Unkept = "The examples are in no store, so they may not outlive a restart. An operator can see why."
 		}

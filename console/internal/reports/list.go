@@ -73,7 +73,8 @@ func (c *Pages) RowOf(p *web.Person, r *reported.Record) Row {
 		Who: web.Plain(reported.Show(r.Who)), Role: r.Role.String(), Tenant: r.Tenant, Message: r.Message, Sender: web.Plain(reported.Show(cmp.Or(r.Author, r.Sender))),
 		MayUndo: c.MayUndoReport(p, r), MayReject: p.All && !r.Ham && r.Copies && !r.Rejects(),
 	}
-	if row.Effect, row.Does = effectOf(r); len(r.Campaigns) > 0 {
+	row.Effect, row.Does = effectOf(r)
+	if len(r.Campaigns) > 0 {
 		row.Campaign = r.Campaigns[0].String()
 	}
 	row.Does = LimitPromise(row.Does, r)
@@ -241,7 +242,8 @@ func (c *Pages) showOneReport(q *web.Call) (any, error) {
 	}
 	titled, _ := c.addSubjects(q, r)
 	page := &reportDetails{Row: c.rowWithSubject(q.Who, titled[0]), Proven: r.Sender != "" && !r.Claimed, RejectsUntil: c.setup.Now().Add(reported.Life)}
-	if page.OwnSender = page.Sender; !q.JSON {
+	page.OwnSender = page.Sender
+	if !q.JSON {
 		c.addWave(&page.Row, c.listWave(q.Who, r))
 	}
 	page.Crowded = c.backend.ReportDesk().IsCrowded != nil && c.backend.ReportDesk().IsCrowded()
@@ -319,7 +321,8 @@ func (c *Pages) UndoReports(q *web.Call, all ...*reported.Record) error {
 	var ids []string
 	var changes []audit.Change
 	for _, r := range all {
-		if ids = append(ids, r.ID); q.Who.Highest() > web.User {
+		ids = append(ids, r.ID)
+		if q.Who.Highest() > web.User {
 			changes = append(changes, audit.Change{Owner: policy.TenantOwner + r.Tenant, Kind: "report", Name: cmp.Or(r.Campaigns...).String(), After: "undone"})
 		}
 	}
@@ -358,7 +361,8 @@ func (c *Pages) ShowCauses(q *web.Call, o *tracking.Outcome) (rows []Row) {
 	for _, r := range c.ListCauses(p, o) {
 		row := Row{Time: r.Time, As: "spam", Role: r.Role.String()}
 		if c.backend.ReportDesk().IsIn(ScopeOf(p), r) {
-			if row = c.RowOf(p, r); !q.JSON {
+			row = c.RowOf(p, r)
+			if !q.JSON {
 				c.addWave(&row, c.listWave(p, r))
 			}
 		}

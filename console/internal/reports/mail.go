@@ -63,7 +63,8 @@ func (c *Pages) ReportMail(q *web.Call, in Reporting, as string, o *tracking.Out
 		return ReportResult{}, ErrNoContent
 	}
 	var ended []*reported.Record
-	if r.ID = o.ID; r.Submission != nil {
+	r.ID = o.ID
+	if r.Submission != nil {
 		if c.mayBeInVault(q.Who, o) {
 			r.Submission.Tenant, r.Submission.Arrived = o.Tenant, o.Time
 		}

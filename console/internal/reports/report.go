@@ -121,7 +121,8 @@ func (c *Pages) SubmitReport(q *web.Call, r web.Report) (done ReportResult, err 
 	switch {
 	case err == nil:
 		s := cmp.Or(r.Submission, &reported.Submission{})
-		if done.Ham, done.Record = r.Ham, s.Record; r.By == "" || s.Staff != "" { // it decides for others
+		done.Ham, done.Record = r.Ham, s.Record
+		if r.By == "" || s.Staff != "" { // it decides for others
 			c.log.Changes(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: DescribeOpinion(r)}})
 		}
 		if r.By == "" {

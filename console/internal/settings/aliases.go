@@ -71,7 +71,8 @@ func (c *Pages) optionsForAliases(owner string) addrlist.Options {
 
 // planAliases is the planner of aliases.
 func (c *Pages) planAliases(q *web.Call, owner string, o addrlist.Options, found *addrlist.Result, page *imports.Preview) (save func() error, _ error) {
-	if c.siftAliases(found, o.Owns); found.Completed {
+	c.siftAliases(found, o.Owns)
+	if found.Completed {
 		page.Domain = o.Domain
 	}
 	before, after := c.setup.Changed(owner).Aliases, map[string]string{}
@@ -79,7 +80,8 @@ func (c *Pages) planAliases(q *web.Call, owner string, o addrlist.Options, found
 		if after[e.Text] != "" {
 			continue
 		}
-		if after[e.Text] = e.Of; before[e.Text] == e.Of {
+		after[e.Text] = e.Of
+		if before[e.Text] == e.Of {
 			page.Known++
 		} else {
 			page.New = append(page.New, e)
@@ -187,7 +189,8 @@ func (c *Pages) siftAliases(found *addrlist.Result, owns func(address string) bo
 	}
 	isEndless := func(at string) bool {
 		for n := 0; at != "" && !twice[at]; n++ {
-			if at = first[at]; n > 2*maxChain { // checkChains speaks of chains that are only too long
+			at = first[at]
+			if n > 2*maxChain { // checkChains speaks of chains that are only too long
 				return true
 			}
 		}

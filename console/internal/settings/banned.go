@@ -33,7 +33,8 @@ func (c *Pages) BannedOf(owner string) (all banlist.Entries) {
 // addBanned completes the banned entries of a page of settings, or removes them if p may not see them.
 func (c *Pages) addBanned(page *SettingsPage, p *web.Person) {
 	file := page.File.Banned
-	if page.File.Banned = (banlist.Entries{}); c.rights.Over(p, page.Owner) < web.Admin {
+	page.File.Banned = (banlist.Entries{})
+	if c.rights.Over(p, page.Owner) < web.Admin {
 		return
 	}
 	set := c.BannedOf(page.Owner)
@@ -185,7 +186,8 @@ func (c *Pages) changeBannedBox(q *web.Call, owner string) (any, error) {
 		return page, err
 	}
 	box.Saved, box.Added, box.Removed = c.confirmSaved(q, owner), strings.Join(form.add, "\n"), strings.Join(form.remove, "\n")
-	if box.Doubts = form.doubts; k == banlist.Link {
+	box.Doubts = form.doubts
+	if k == banlist.Link {
 		box.Banned = form.meant[:min(len(form.meant), openEntries)]
 	}
 	if len(form.questions) > 0 && len(form.meant) == 0 {
@@ -210,7 +212,8 @@ func (c *Pages) readBannedBox(q *web.Call, owner string, k banlist.Kind) (f bann
 		has[entry] = true
 	}
 	for _, line := range textfile.Lines(q.PostForm.Get("remove")) {
-		if line = strings.TrimSpace(line); has[line] {
+		line = strings.TrimSpace(line)
+		if has[line] {
 			f.remove = append(f.remove, line)
 		}
 	}
@@ -237,7 +240,8 @@ func (c *Pages) readBannedBox(q *web.Call, owner string, k banlist.Kind) (f bann
 			f.doubts = append(f.doubts, []string{web.Plain(line), doubt})
 		}
 		if !seen[entry] {
-			if f.meant, seen[entry] = append(f.meant, entry), true; !has[entry] {
+			f.meant, seen[entry] = append(f.meant, entry), true
+			if !has[entry] {
 				f.add = append(f.add, entry)
 			}
 		}

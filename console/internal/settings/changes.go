@@ -89,7 +89,8 @@ func (c *Pages) changesBefore(q *web.Call, before time.Time) *changePage {
 			web.NameAuthor(one.Who), one.Owner, c.setup.NameOwner(one.Owner), one.Kind, one.Name,
 		}
 	})
-	if page.Changes = append(page.Changes, found...); last != nil {
+	page.Changes = append(page.Changes, found...)
+	if last != nil {
 		page.Next = last.Time.Format(time.RFC3339Nano)
 	}
 	return page
@@ -123,7 +124,8 @@ func (c *Pages) findChanges(p *web.Person, scope string, before time.Time, most 
 			f.Before = end
 		}
 		for _, r := range c.Book.Changes(f) {
-			if r.Stands = false; r.Time.UnixMicro() >= rename.Start.Since {
+			r.Stands = false
+			if r.Time.UnixMicro() >= rename.Start.Since {
 				found = append(found, r)
 			}
 		}

@@ -104,7 +104,8 @@ func describeTree(l *language.Language, path string, tree any) (parts []string) 
 			}
 		}
 	case bool:
-		if words = []string{l.Text("off")}; tree {
+		words = []string{l.Text("off")}
+		if tree {
 			words[0] = l.Text("on")
 		}
 	default:

@@ -97,12 +97,15 @@ func (all layers) trace(f field, read func(layer) string) *field {
 		if value == "" {
 			continue
 		}
-		if f.Source, f.From = l.source, l.name; l.isHere {
-			if f.Source, f.IsSet = "Set here", true; f.Value != "" {
+		f.Source, f.From = l.source, l.name
+		if l.isHere {
+			f.Source, f.IsSet = "Set here", true
+			if f.Value != "" {
 				f.Inherited = web.WordsFor(f.Menu, f.Value)
 			}
 		}
-		if f.Value = value; value == setToNothing {
+		f.Value = value
+		if value == setToNothing {
 			f.Value = ""
 		}
 		if !l.isHere && len(f.Menu) > 0 && f.Menu[0].Value == "" { // choosing nothing would only inherit this

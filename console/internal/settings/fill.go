@@ -67,7 +67,8 @@ func (c *Pages) saveSection(q *web.Call, owner, section string) (any, error) {
 			break
 		}
 		page = c.openSection(q, owner, section)
-		if page.Saved = c.confirmSaved(q, owner); in["language"] != nil {
+		page.Saved = c.confirmSaved(q, owner)
+		if in["language"] != nil {
 			c.sessions.ForgetLanguage(q, owner)
 		}
 	}
@@ -86,7 +87,8 @@ func (c *Pages) tryServers(q *web.Call, owner string) (*web.Note, error) {
 	if err := c.gate.TryServers(routing.WithMove(ctx, nil), q.Who, owner, servers, nil); err != nil {
 		return nil, err
 	}
-	if c.gate.WarnOfServers(ctx, q, test); len(q.Once.Warnings) > 0 {
+	c.gate.WarnOfServers(ctx, q, test)
+	if len(q.Once.Warnings) > 0 {
 		return &web.Note{Class: "soon", Head: "All of them answer, but read this before you save"}, nil
 	}
 	return &web.Note{Head: "All of them answer, and accept mail for postmaster"}, nil
@@ -103,7 +105,8 @@ func (p *SettingsPage) showError(wrong *web.Failure) {
 	if i < 0 {
 		i = slices.IndexFunc(all, func(f *field) bool { return strings.HasPrefix(wrong.Field, f.setting) })
 	}
-	if p.Saved, p.Wrong = nil, wrong; i >= 0 {
+	p.Saved, p.Wrong = nil, wrong
+	if i >= 0 {
 		all[i].Wrong, p.Wrong = wrong.Text, &web.Failure{Field: all[i].Name}
 	}
 }
@@ -124,16 +127,19 @@ func (c *Pages) readSection(q *web.Call, page *SettingsPage) (map[string]json.Ra
 		if q.PostForm.Has(f.Name) {
 			f.Value = q.Typed(f.Name)
 		}
-		if f.IsOutdated = slices.Contains(outdated, f.Name); f.IsOutdated {
+		f.IsOutdated = slices.Contains(outdated, f.Name)
+		if f.IsOutdated {
 			f.Wrong, conflict = web.Outdated, web.Conflict(f.Name, web.Outdated)
 		}
-		if f.IsReset = slices.Contains(q.PostForm["reset"], f.Name); !f.IsReset && web.AsTyped(f.Value) == web.AsTyped(f.Was) {
+		f.IsReset = slices.Contains(q.PostForm["reset"], f.Name)
+		if !f.IsReset && web.AsTyped(f.Value) == web.AsTyped(f.Was) {
 			continue
 		}
 		if all[f.setting] == nil {
 			all[f.setting] = edits{}
 		}
-		if all[f.setting][f.Name] = &f.Value; f.IsReset {
+		all[f.setting][f.Name] = &f.Value
+		if f.IsReset {
 			all[f.setting][f.Name] = nil
 		}
 	}
@@ -191,7 +197,8 @@ func readSingleSetting(q *web.Call, page *SettingsPage) map[string]edits {
 	}
 	all := map[string]edits{name: e}
 	if name == "servers" && q.PostForm.Has("tls") {
-		if all["tls"] = e; e != nil && q.Form("tls") != page.Set.TLS && slices.Equal(withPorts(imports.Words(q.Form(name))), page.Now.Servers) {
+		all["tls"] = e
+		if e != nil && q.Form("tls") != page.Set.TLS && slices.Equal(withPorts(imports.Words(q.Form(name))), page.Now.Servers) {
 			delete(all, name) // they go on following the configuration file
 		}
 	}

@@ -319,7 +319,8 @@ func (c *Pages) importSenders(q *web.Call, owner string) (any, error) {
 				return nil, err
 			}
 			next := c.listsOf(q.Who, owner)
-			if next.Saved = c.gate.NoteOfTyped(q, owner, in.Add, in.Remove); len(page.New) > maxUndone {
+			next.Saved = c.gate.NoteOfTyped(q, owner, in.Add, in.Remove)
+			if len(page.New) > maxUndone {
 				next.Saved.Undo = nil
 			}
 			return next, nil

@@ -25,7 +25,8 @@ func (c *Pages) addIssuer(page *SettingsPage, p *web.Person) {
 		page.File.OIDC = show(s)
 	}
 	if s, ok := c.backend.Issuers().Source(tenant); ok {
-		if page.Now.OIDC = show(s); c.backend.Issuers().Saved(tenant) != "" {
+		page.Now.OIDC = show(s)
+		if c.backend.Issuers().Saved(tenant) != "" {
 			page.Set.OIDC = page.Now.OIDC
 		}
 	}

@@ -34,7 +34,8 @@ func (c *Pages) listPointCards(q *web.Call, page *SettingsPage, from layers) (al
 	}
 	names := c.findRules(strings.ToLower(web.Plain(q.URL.Query().Get("q"))), changed)
 	first, _ := strconv.Atoi(q.URL.Query().Get("next"))
-	if names = names[min(max(first, 0), len(names)):]; len(names) > rulesPerPage {
+	names = names[min(max(first, 0), len(names)):]
+	if len(names) > rulesPerPage {
 		names, page.Next = names[:rulesPerPage], strconv.Itoa(max(first, 0)+rulesPerPage)
 	}
 	if sent := q.PostForm["rule"]; len(sent) > 0 { // the order may have changed since

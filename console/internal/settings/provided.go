@@ -162,7 +162,8 @@ func (c *Pages) changeAdvanced(q *web.Call) (any, error) {
 	}
 	name := q.Form("setting")
 	if _, isKey := provision.FindKey(owner, name); isKey {
-		if q.PostForm.Set(name, q.Form("value")); q.Form("do") == "remove" {
+		q.PostForm.Set(name, q.Form("value"))
+		if q.Form("do") == "remove" {
 			q.PostForm.Set("do", "reset")
 		}
 		return c.saveSection(q, owner, "advanced")

@@ -202,7 +202,8 @@ func (r ruleRow) Summary() string {
 	}
 	f := formOf(r)
 	for _, row := range f.Rows {
-		if parts = append(parts, web.WordsFor(testMenu, row.Test)); row.Value != "" {
+		parts = append(parts, web.WordsFor(testMenu, row.Test))
+		if row.Value != "" {
 			parts[len(parts)-1] += " “" + row.Value + "”"
 		}
 	}

@@ -79,7 +79,8 @@ func (c *Pages) openSection(q *web.Call, owner, name string) *SettingsPage {
 	s := all[max(0, slices.IndexFunc(all, func(s section) bool {
 		return s.Name == name || slices.Contains(strings.Fields(s.settings), name)
 	}))]
-	if page.Section = s.Name; s.listCards != nil {
+	page.Section = s.Name
+	if s.listCards != nil {
 		page.Cards = s.listCards(c, q, page, c.listLayers(owner))
 	}
 	return page
@@ -156,7 +157,8 @@ func (c *Pages) listDigestCards(_ *web.Call, page *SettingsPage, from layers) []
 		{Name: "to", Label: "Sent to", Hint: "Leave it empty to send it to this mailbox."},
 		{Name: "full", Label: "List every message, also those that are almost certainly spam", Kind: "checkbox", Value: "false"},
 	} {
-		if f.setting = "digest"; f.Name == "zone" && !strings.HasPrefix(page.Owner, policy.TenantOwner) || f.Name == "to" && !web.IsMailbox(page.Owner) {
+		f.setting = "digest"
+		if f.Name == "zone" && !strings.HasPrefix(page.Owner, policy.TenantOwner) || f.Name == "to" && !web.IsMailbox(page.Owner) {
 			continue
 		}
 		digest = append(digest, from.trace(f, func(l layer) string {
@@ -240,7 +242,8 @@ func describeRoutes(routes []*policy.Route) (servers, tls field) {
 	if len(routes) == 0 {
 		return servers, tls
 	}
-	if lists = web.Union(lists, nil); len(lists) > 1 || servers.Value == "" { // in the field, each domain would get them all
+	lists = web.Union(lists, nil)
+	if len(lists) > 1 || servers.Value == "" { // in the field, each domain would get them all
 		servers.Value, servers.Source = "", fromFile+", by domain: "+strings.Join(lists, "; ")
 	} else if isShared {
 		servers.Value, servers.Source = "", fromFile+": "+lists[0]+". Mail is balanced among them. Servers that you enter here are tried in order."

@@ -380,7 +380,8 @@ func (c *Pages) addModelUse(page *SettingsPage, p *web.Person) {
 	if !is || c.rights.Over(p, page.Owner) < web.Admin {
 		return
 	}
-	if page.LLM = c.backend.FindModelUse(tenant); page.LLM != nil && !p.All {
+	page.LLM = c.backend.FindModelUse(tenant)
+	if page.LLM != nil && !p.All {
 		page.LLM.Server = ""
 	}
 }

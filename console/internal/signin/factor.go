@@ -66,7 +66,8 @@ func (c *Pages) fillFactorPage(q *web.Call, page *factorPage) error {
 	}
 	page.CodeAction = web.PathOnWayTo(web.FactorPath, wantedBy(q))
 	page.Own, page.LacksCode, page.Staff = c.findFactorState(q), q.Who.LacksCode, c.listStaffFactors(q.Who)
-	if page.LacksLink = q.Who.LacksLink; page.Own != nil && page.Own.Enrolled() && !page.LacksCode {
+	page.LacksLink = q.Who.LacksLink
+	if page.Own != nil && page.Own.Enrolled() && !page.LacksCode {
 		page.Left, page.WrongCodes = c.backend.Factors().Count(page.Own.authenticator)
 	}
 	return nil
@@ -126,7 +127,8 @@ func (c *Pages) takeCode(q *web.Call) (*web.Note, error) {
 		c.log.NoSignIn(q.RemoteAddr, q.Who.Mailbox, web.ByCode, true)
 		return nil, explainCode(err)
 	}
-	if c.renewSession(q, id); !isRecovery {
+	c.renewSession(q, id)
+	if !isRecovery {
 		c.log.SignIn(q, q.Who, web.ByCode)
 		return nil, nil
 	}

@@ -39,7 +39,8 @@ func (c *Pages) listStaffFactors(p *web.Person) *staffFactors {
 	known := c.rights.WithMemo()
 	addresses := known.ListOperators()
 	for t := range known.TenantsOf(p) {
-		if addresses = append(addresses, slices.Sorted(maps.Keys(known.StaffOf(t.Name)))...); len(addresses) > maxListedStaff {
+		addresses = append(addresses, slices.Sorted(maps.Keys(known.StaffOf(t.Name)))...)
+		if len(addresses) > maxListedStaff {
 			break
 		}
 	}

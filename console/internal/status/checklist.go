@@ -106,7 +106,8 @@ func (c *Pages) answerChecklist(q *web.Call, saved *web.Note, err error) (any, e
 	if q.JSON {
 		return l, nil
 	}
-	if l.Saved = saved; err != nil {
+	l.Saved = saved
+	if err != nil {
 		l.Wrong = c.log.FailureOf(err)
 	}
 	if l.Tested.IsZero() && q.Method == http.MethodGet {
@@ -120,7 +121,8 @@ func (c *Pages) makeChecklist(q *web.Call, status web.Status) *Checklist {
 	domains, more := c.listTestedDomains()
 	found := c.probes.read(c, domains, q.Method != http.MethodGet)
 	l := &Checklist{Tested: found.ended, Shadow: append([]string{}, now.ShadowInForce...), Mailbox: cmp.Or(q.Form("to"), c.chooseMailbox(q.Who, domains))}
-	if l.MayUndo = len(now.ShadowInForce) < len(now.ShadowInFile); len(l.Shadow) > 0 {
+	l.MayUndo = len(now.ShadowInForce) < len(now.ShadowInFile)
+	if len(l.Shadow) > 0 {
 		l.Seen = found.seen
 	}
 	add := func(name, title string, isProbed bool, checks ...backend.Check) {
@@ -160,7 +162,8 @@ const maxTestedDomains = 5
 
 func (c *Pages) listTestedDomains() (domains []string, more bool) {
 	for t := range c.backend.EachTenant {
-		if domains = append(domains, t.Domains...); len(domains) > maxTestedDomains {
+		domains = append(domains, t.Domains...)
+		if len(domains) > maxTestedDomains {
 			return domains[:maxTestedDomains], true
 		}
 	}
@@ -282,7 +285,8 @@ func (c *Pages) workChecklist(q *web.Call) (any, error) {
 	var err error
 	switch in.Do {
 	case "test":
-		if c.probes.forget(); !q.JSON {
+		c.probes.forget()
+		if !q.JSON {
 			return web.Redirect(web.ChecklistPath), nil
 		}
 	case "virus":

@@ -41,7 +41,8 @@ func (c *Pages) domainOf(q *web.Call) (*domainPage, error) {
 	}
 	holder, routed := c.Site.TenantOf(domain)
 	page := &domainPage{Domain: domain, Tenant: q.URL.Query().Get("tenant")}
-	if page.Active = routed && (page.Tenant == "" || page.Tenant == holder); page.Active {
+	page.Active = routed && (page.Tenant == "" || page.Tenant == holder)
+	if page.Active {
 		page.Tenant = holder
 	}
 	owner := policy.TenantOwner + page.Tenant
@@ -85,7 +86,8 @@ func (c *Pages) showDomain(q *web.Call) (any, error) {
 // addRecords looks up the records of a page. The proof is needed only until the domain is added.
 func (c *Pages) addRecords(q *web.Call, page *domainPage) {
 	page.Records, page.TLS = []web.DNSRecord{}, []web.DNSRecord{}
-	if page.NeedsProof = page.Tenant != "" || !q.Who.All; !page.Active && page.NeedsProof {
+	page.NeedsProof = page.Tenant != "" || !q.Who.All
+	if !page.Active && page.NeedsProof {
 		wanted := c.gate.ProofOf(page.Tenant, page.Domain)
 		r := web.DNSRecord{Purpose: "proof", Type: "TXT", Name: wanted.Name, Value: wanted.Value, State: "missing"}
 		switch found, err := c.gate.FindProof(q.Context(), wanted); {

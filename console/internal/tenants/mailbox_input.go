@@ -67,7 +67,8 @@ func (g *givenMailboxes) read(d *json.Decoder) error {
 		if err := imports.AdmitCount(addresses, addrlist.Mailboxes); err != nil {
 			return err
 		}
-		if roles += min(1, len(m.Role)); roles > maxGivenRoles {
+		roles += min(1, len(m.Role))
+		if roles > maxGivenRoles {
 			return web.BadInput("role", fmt.Sprintf("One request can have %d mailboxes with a role.", maxGivenRoles))
 		}
 		if len(g.all) == cap(g.all) { // append adds only a quarter, and would copy a long list five times

@@ -74,7 +74,8 @@ func (c *Pages) pageOfQuestions(q *web.Call, tenant, owner string) *questionPage
 			page.Open++
 		}
 		if isOpenReturn(one) {
-			if page.Returns++; one.Since.After(page.Latest) {
+			page.Returns++
+			if one.Since.After(page.Latest) {
 				page.Latest = one.Since
 			}
 		}
@@ -142,7 +143,8 @@ func (c *Pages) saveAnswers(q *web.Call, tenant string, in answerRequest) (*answ
 		return nil, err
 	}
 	for _, one := range chosen {
-		if done.Answered++; in.Answer == tenure.Other && c.rights.FindFactor(one.Mailbox) != nil {
+		done.Answered++
+		if in.Answer == tenure.Other && c.rights.FindFactor(one.Mailbox) != nil {
 			done.Factors = append(done.Factors, one.Mailbox)
 		}
 	}

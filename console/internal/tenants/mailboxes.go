@@ -69,7 +69,8 @@ func (c *Pages) ownMailboxes(q *web.Call) (any, error) {
 			if chosen {
 				return web.AskOwner(web.MailboxesPath), nil
 			}
-			if tenant, chosen = t.Name, true; tenant == "" { // everybody's list is that of the domains without a tenant
+			tenant, chosen = t.Name, true
+			if tenant == "" { // everybody's list is that of the domains without a tenant
 				break
 			}
 		}
@@ -225,7 +226,8 @@ func (c *Pages) fillMailboxes(q *web.Call, list mailboxes.List, owner string) (a
 	if bad != nil {
 		return nil, bad
 	}
-	if page.Edited = nil; mendable || unseen != nil {
+	page.Edited = nil
+	if mendable || unseen != nil {
 		page.Wrong, page.Pasted, page.Edited, page.Losses = wrong, q.PostForm.Get("pasted"), edited, unseen
 		return page, err
 	}
@@ -265,7 +267,8 @@ func (c *Pages) addPasted(q *web.Call, list mailboxes.List) (done web.Note, _ im
 		return done, imports.RemarkGroups{}, web.BadInput("", "There is no address in this text.")
 	}
 	err = c.editMailboxes(q, list, findMailboxes(found, list, counts), nil)
-	if done.Head = fmt.Sprintf("%d added", len(counts.New)); counts.Known > 0 {
+	done.Head = fmt.Sprintf("%d added", len(counts.New))
+	if counts.Known > 0 {
 		done.Text = fmt.Sprintf("Already in the list: %d.", counts.Known)
 	}
 	return done, imports.GroupRemarks(found), err

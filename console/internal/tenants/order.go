@@ -21,7 +21,8 @@ var weights = map[string]func(c *Pages, name string, counts *recentCounts) float
 		for _, p := range c.backend.ProblemsOf(name) {
 			weight = max(weight, 1+p.Severity.Rank())
 		}
-		if weight = max(weight, min(c.backend.CountWaiting(name), 1)); weight > 0 {
+		weight = max(weight, min(c.backend.CountWaiting(name), 1))
+		if weight > 0 {
 			return float64(weight)
 		}
 		if mx := c.stateOfMX(c.setup.Tenant(name).Domains); mx == mxwatch.No || mx == mxwatch.Partly || c.backend.LastHour().Tenants[name].IsMostRefused() {

@@ -107,7 +107,8 @@ func (c *Pages) findTenants(query listQuery) *TenantList {
 	var names []string
 	if query.isByName() {
 		first, _ := slices.BinarySearch(found.named, query.next+"\x00")
-		if names = found.named[first:]; len(names) > query.limit {
+		names = found.named[first:]
+		if len(names) > query.limit {
 			names, page.Next = names[:query.limit], names[query.limit-1]
 		}
 		if found.holder != "" && query.next == "" {
@@ -116,7 +117,8 @@ func (c *Pages) findTenants(query listQuery) *TenantList {
 	} else {
 		skip, _ := strconv.Atoi(query.next) // it was checked
 		names = c.sortTenants(found, query, counts)
-		if names = names[min(skip, len(names)):]; len(names) > query.limit {
+		names = names[min(skip, len(names)):]
+		if len(names) > query.limit {
 			names, page.Next = names[:query.limit], strconv.Itoa(skip+query.limit)
 		}
 	}

@@ -132,7 +132,8 @@ func (c *Gate) CheckHeldBlocks(q *Call, made ...HeldBlock) *AfterBlock {
 	query := tracking.Query{Since: made[0].Held.Time, Limit: len(made)}
 	for _, b := range made {
 		query.Owners = Union(query.Owners, append([]string{b.Held.Rcpt}, c.conf.Site.Addresses(b.Held.Rcpt)...)) // a link's holder has none of his own
-		if query.IDs = append(query.IDs, b.Held.Mail); b.Held.Time.Before(query.Since) {
+		query.IDs = append(query.IDs, b.Held.Mail)
+		if b.Held.Time.Before(query.Since) {
 			query.Since = b.Held.Time
 		}
 	}
@@ -262,7 +263,8 @@ func (a *AfterBlock) Sentence() string {
 	for _, b := range a.blocks {
 		entries = append(entries, b.Entry)
 	}
-	if entries = Union(entries, nil); a.IsTight() {
+	entries = Union(entries, nil)
+	if a.IsTight() {
 		return mailFrom(entries) + " is now refused."
 	} else if len(a.blocks) > remedy.MostBlocks {
 		return "These senders are blocked."

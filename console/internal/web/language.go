@@ -100,7 +100,8 @@ func (v *View) speak(page string) {
 	if page == "sender" { // a stranger need not speak the recipient's language
 		v.menu = cmp.Or(c.sessions.chosenLanguage(q.Request), browserLanguage(q.Request), v.menu)
 	}
-	if v.lang = v.menu; !c.subjectOf[page].isTranslated(page, v.Data) {
+	v.lang = v.menu
+	if !c.subjectOf[page].isTranslated(page, v.Data) {
 		v.lang = language.English
 	}
 	if v.Staff() && page != "release" && page != "sender" { // links are for users and senders, whoever is signed in

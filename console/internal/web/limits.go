@@ -77,7 +77,8 @@ func (c *server) awaitTurn(e *Endpoint, q *Call) (done func(), err error) {
 	}
 	q.TakeTurn = func() error {
 		if leave == nil {
-			if leave, _ = c.turns.TakePlace(q, places, TurnWait); leave == nil {
+			leave, _ = c.turns.TakePlace(q, places, TurnWait)
+			if leave == nil {
 				return errManyLarge
 			}
 			q.AllowTime(turnTime)

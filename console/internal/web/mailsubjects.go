@@ -38,7 +38,8 @@ func (c *Rights) findSubjects(ctx context.Context, p *Person, q tracking.Query, 
 			}
 		}
 		whole = whole && err == nil && NameSilentPods(found.Pods) == nil
-		if q.Next = found.Next; err != nil || q.Next == "" || ctx.Err() != nil {
+		q.Next = found.Next
+		if err != nil || q.Next == "" || ctx.Err() != nil {
 			break
 		}
 	}

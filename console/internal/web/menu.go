@@ -53,7 +53,8 @@ func (v *View) SideMenu() (m sideMenu) {
 			back.Page = p.Path
 		}
 	}
-	if m.Chooser = q.withScope(string(AskOwner(back.Page))); q.Scope != "" {
+	m.Chooser = q.withScope(string(AskOwner(back.Page)))
+	if q.Scope != "" {
 		m.Wider = &NavItem{Path: back.Path(""), Name: v.ScopeName("")}
 	}
 	return m

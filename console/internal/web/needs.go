@@ -251,7 +251,8 @@ func (s plainSite) EachTenant(yield func(Tenant) bool) { slices.Values(s.conf.Si
 func (s plainSite) CountTenants() (all, implied int) {
 	tenants := s.conf.Site.Tenants()
 	for _, t := range tenants[min(1, len(tenants)):] {
-		if all++; t.Implied {
+		all++
+		if t.Implied {
 			implied++
 		}
 	}

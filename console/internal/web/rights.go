@@ -67,7 +67,8 @@ func (c *Rights) PermitReport(p *Person, mailbox string) (by string, err error) 
 	case c.Over(p, mailbox) == Nobody:
 		return "", ErrNotFound
 	}
-	if by = c.Setup.RecordOwner(mailbox); by == "" || !p.All && !c.Owns(p, mailbox) {
+	by = c.Setup.RecordOwner(mailbox)
+	if by == "" || !p.All && !c.Owns(p, mailbox) {
 		return "", errOwnReports
 	}
 	if !c.May(p, by, ListsRight) {
@@ -188,7 +189,8 @@ func (c *Rights) OwnersOf(p *Person) []string {
 
 // NarrowOwners is OwnersOf for the tenant that the field tenant names, or else for the scope.
 func (c *Rights) NarrowOwners(q *Call, typed string) ([]string, error) {
-	if typed = strings.TrimSpace(typed); typed == "" {
+	typed = strings.TrimSpace(typed)
+	if typed == "" {
 		return c.OwnersIn(q.Who, q.Scope), nil
 	}
 	scope, err := c.findTenantScope(q.Who, typed)

@@ -86,7 +86,8 @@ func (s *shares) addUser(key shareKey, n int) *placeShare {
 		own = &placeShare{places: make(chan struct{}, max(1, cap(key.places)/2))}
 		s.inUse[key] = own
 	}
-	if own.users += n; own.users == 0 {
+	own.users += n
+	if own.users == 0 {
 		delete(s.inUse, key)
 	}
 	return own

@@ -103,7 +103,8 @@ func (b *body) writeSimple(p []byte) {
 		}
 	}
 	rest := p
-	if rest, b.cr = bytes.CutSuffix(p, []byte("\r")); b.cr {
+	rest, b.cr = bytes.CutSuffix(p, []byte("\r"))
+	if b.cr {
 		p = rest
 	}
 	ended := 0

@@ -99,7 +99,8 @@ func fieldEnd(p []byte, at int) int {
 		if i < 0 {
 			return len(p)
 		}
-		if at += i + 1; at == len(p) || p[at] != ' ' && p[at] != '\t' {
+		at += i + 1
+		if at == len(p) || p[at] != ' ' && p[at] != '\t' {
 			return at
 		}
 	}
@@ -141,7 +142,8 @@ func (h *header) hasOtherAbove(f *field, n int) bool {
 	signed := appendField(nil, relaxed, nil, h.value(f))
 	for f.above >= 0 {
 		f = &h.fields[f.above]
-		if h.form = appendField(h.form[:0], relaxed, nil, h.value(f)); !bytes.Equal(h.form, signed) {
+		h.form = appendField(h.form[:0], relaxed, nil, h.value(f))
+		if !bytes.Equal(h.form, signed) {
 			return true
 		}
 	}

@@ -42,7 +42,8 @@ func Sign(message [][]byte, now time.Time, signers ...Signer) (fields []byte, er
 	for _, p := range message {
 		if !inBody {
 			n := headerEnd(h.text, p)
-			if inBody = n >= 0; !inBody {
+			inBody = n >= 0
+			if !inBody {
 				n = len(p)
 			}
 			h.text, p = append(h.text, p[:n]...), p[n:]

@@ -40,7 +40,8 @@ func (m *Message) newSignature(f *field) *Signature {
 		return s
 	}
 	form, fault := s.read(all, m)
-	if s.fault = fault; fault.Status != "" {
+	s.fault = fault
+	if fault.Status != "" {
 		return s
 	}
 	s.header = m.header.sum(f, all, form)
@@ -82,12 +83,14 @@ func (s *Signature) read(all tags, m *Message) (form canonical, fault Result) {
 	if !Within(s.identity, s.Domain) {
 		return form, identity
 	}
-	if fault = times(all, m.Now); fault.Status != "" {
+	fault = times(all, m.Now)
+	if fault.Status != "" {
 		return form, fault
 	}
 	h, _ := all.get("h")
 	s.names = h.value
-	if fault = s.findAdded(&m.header); fault.Status != "" {
+	fault = s.findAdded(&m.header)
+	if fault.Status != "" {
 		return form, fault
 	}
 	s.body = &m.bodies[body]
@@ -191,7 +194,8 @@ func (s *Signature) Verify(records []string, err error) Result {
 	if fault.Status != "" {
 		return fault
 	}
-	if fault = k.fits(s); fault.Status != "" {
+	fault = k.fits(s)
+	if fault.Status != "" {
 		return fault
 	}
 	r := s.verify(k)

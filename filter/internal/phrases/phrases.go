@@ -101,7 +101,8 @@ func (r *Reader) add(b []byte) {
 	for len(b) > 0 && r.words < mostWords && r.octets < mostOctets {
 		if r.class == between {
 			n := r.addPlain(b[:min(len(b), mostOctets-r.octets)])
-			if b, r.octets = b[n:], r.octets+n; len(b) == 0 || r.octets == mostOctets {
+			b, r.octets = b[n:], r.octets+n
+			if len(b) == 0 || r.octets == mostOctets {
 				return
 			}
 		}
@@ -137,7 +138,8 @@ func (r *Reader) addPlain(b []byte) (n int) {
 			size = r.addRun(b[n:])
 			long, more = size > byteset.BlockSize, true
 		}
-		if n += size; size == 0 || !more {
+		n += size
+		if size == 0 || !more {
 			break
 		}
 	}
@@ -265,7 +267,8 @@ func (r *Reader) addWord(w word) {
 	t, before := r.lookUpTable(), r.begun[:r.nBegun]
 	r.nBegun = 0 // addPhrase overwrites only those that were read
 	for _, h := range before {
-		if h = h.then(w.hash); t.mayHave(h) {
+		h = h.then(w.hash)
+		if t.mayHave(h) {
 			r.addPhrase(t, h)
 		}
 	}
@@ -273,13 +276,15 @@ func (r *Reader) addWord(w word) {
 	if h := r.last.then(w.hash); t.mayHave(h) {
 		r.addPhrase(t, h)
 	}
-	if r.last = w.hash; t.mayHave(w.hash) {
+	r.last = w.hash
+	if t.mayHave(w.hash) {
 		r.addPhrase(t, w.hash)
 	}
 
 	switch {
 	case w.digits == 3 && r.number && w.gap == 1:
-		if r.groups++; r.groups == 2 {
+		r.groups++
+		if r.groups == 2 {
 			r.large = r.words
 		}
 	case w.digits >= 7 && w.digits <= 9 && r.currency > 0 && r.currency == r.words-1,
@@ -291,7 +296,8 @@ func (r *Reader) addWord(w word) {
 	if !r.number || w.digits == 0 {
 		r.dialled = 0
 	}
-	if r.dialled += w.digits; r.dialled >= 10 && r.dialled <= 13 && r.called > 0 && r.words-r.called <= nearPhone {
+	r.dialled += w.digits
+	if r.dialled >= 10 && r.dialled <= 13 && r.called > 0 && r.words-r.called <= nearPhone {
 		r.Phone = true
 	}
 	r.addNumberCues(w)

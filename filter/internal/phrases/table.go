@@ -145,7 +145,8 @@ func (t *table) add(kind Kind, cue Cues, phrase string) error {
 		if w.hash == tooLong {
 			return fmt.Errorf("%q has a word of more than %d bytes", phrase, longestWord)
 		}
-		if words++; words == 1 {
+		words++
+		if words == 1 {
 			h = w.hash
 			continue
 		}

@@ -25,7 +25,8 @@ func hasManyConsonants(domain string) bool {
 		case !isConsonant(c):
 			n = 0
 		default:
-			if n++; n == manyConsonants {
+			n++
+			if n == manyConsonants {
 				return true
 			}
 		}

@@ -141,7 +141,8 @@ func (m *Manager) step(ctx context.Context) time.Duration {
 	used := m.follow(ctx, s)
 	if m.checkDue(ctx, s, used) && !m.Now().Before(m.State().Retry) && m.State().Unread == nil && m.claimOrder(ctx, s.id()) {
 		// Another pod may have finished since the look.
-		if used = m.follow(ctx, s); m.checkDue(ctx, s, used) && m.State().Unread == nil {
+		used = m.follow(ctx, s)
+		if m.checkDue(ctx, s, used) && m.State().Unread == nil {
 			m.order(ctx, s, used)
 			used = m.follow(ctx, s)
 			m.checkDue(ctx, s, used)
@@ -194,7 +195,8 @@ func (m *Manager) checkDue(ctx context.Context, s *Settings, used *chain) bool {
 	due := used == nil || used.For != s.id() || !m.Now().Before(m.findRenewal(ctx, s, used))
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.state.Due = due; !due {
+	m.state.Due = due
+	if !due {
 		m.failures, m.state.Failure = 0, nil
 	}
 	return due
@@ -250,7 +252,8 @@ func (m *Manager) obtain(ctx context.Context, s *Settings, old *chain) (fresh *c
 	fresh = &chain{For: s.id()}
 	var replaces *x509.Certificate
 	if old != nil && old.For == fresh.For {
-		if fresh.Replaces = old.name; m.State().Failure == nil { // naming it may be why the last order has failed
+		fresh.Replaces = old.name
+		if m.State().Failure == nil { // naming it may be why the last order has failed
 			replaces = old.leaf
 		}
 	}

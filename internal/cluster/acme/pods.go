@@ -65,7 +65,8 @@ func (m *Manager) claimOrder(ctx context.Context, id string) bool {
 		if len(answer) < 2 || answer[0] != callVersion || string(answer[2:]) != id {
 			continue
 		}
-		if all = append(all, pod.Name); answer[1] == 1 {
+		all = append(all, pod.Name)
+		if answer[1] == 1 {
 			begun = append(begun, pod.Name)
 		}
 	}

@@ -61,7 +61,8 @@ func (c *lazy) make() context.Context {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.made == nil {
-		if c.made, c.stop = context.WithDeadline(c.parent, c.at); c.cancelled {
+		c.made, c.stop = context.WithDeadline(c.parent, c.at)
+		if c.cancelled {
 			c.stop()
 		}
 	}
@@ -71,7 +72,8 @@ func (c *lazy) make() context.Context {
 func (c *lazy) cancel() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.cancelled = true; c.made != nil {
+	c.cancelled = true
+	if c.made != nil {
 		c.stop()
 	}
 }

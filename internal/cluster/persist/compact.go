@@ -109,7 +109,8 @@ func (f *follower) writeCopy(ctx context.Context, entries map[id]*entry, now tim
 		one := e.record
 		one.value = one.valueAt(now.Add(-clockSlack))
 		plain = one.append(plain)
-		if left--; left > 0 && len(plain) < pieceSize {
+		left--
+		if left > 0 && len(plain) < pieceSize {
 			continue
 		}
 		if err := f.stored.Put(ctx, fmt.Sprintf("%s%04d", base, pieces), plain, 1); err != nil {

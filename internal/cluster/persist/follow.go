@@ -56,7 +56,8 @@ func (f *follower) keepUp(ctx context.Context) {
 	for i := 0; i < mostListings && errors.Is(err, store.ErrNone); i++ { // another pod compacts
 		err = f.readNew(ctx)
 	}
-	if f.current = err == nil; !f.current {
+	f.current = err == nil
+	if !f.current {
 		return
 	}
 	f.read.Store(true)

@@ -108,7 +108,8 @@ func (r *Registers) readRegisters(ctx context.Context) (all, inForce map[id]held
 	r.mu.Lock()
 	used := len(r.entries) > 0 || !isClosed(r.tried)
 	r.mu.Unlock()
-	if r.marks.last = 0; used {
+	r.marks.last = 0
+	if used {
 		r.marks.leave()
 	}
 	all, inForce = map[id]held{}, map[id]held{}

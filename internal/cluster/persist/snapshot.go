@@ -146,7 +146,8 @@ func (t *Tables) write(ctx context.Context) (err error) {
 	}
 	for part := range t.Pod.Dump(t.Except...) {
 		if len(plain)+len(part) > pieceSize {
-			if put(""); err != nil {
+			put("")
+			if err != nil {
 				break
 			}
 		}

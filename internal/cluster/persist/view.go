@@ -224,7 +224,8 @@ func (v *View) read(ctx context.Context, kind byte) error {
 	reading, err := v.Remote.ReadSince(ctx, kind, k.inRedis, func(key [16]byte, value []byte, left time.Duration) {
 		found[key] = held{value, time.Now().Add(left)}
 	})
-	if k.inRedis = reading.Next; err != nil {
+	k.inRedis = reading.Next
+	if err != nil {
 		k.inRedis = nil
 	}
 
@@ -248,7 +249,8 @@ func (v *View) read(ctx context.Context, kind byte) error {
 	unsettled := map[[16]byte]*slot{} // a new map, as one that was large stays slow to walk
 	for key, s := range k.unsettled {
 		now, before := sighting{revision: revisionOf(key, reading.Revision), at: began}, s.inForce.value
-		if now.isRead = now.isRead && s.isAnswered; len(s.answer.valueAt(began)) > 0 {
+		now.isRead = now.isRead && s.isAnswered
+		if len(s.answer.valueAt(began)) > 0 {
 			now.held = s.answer
 		}
 		switch {
@@ -273,7 +275,8 @@ func (v *View) read(ctx context.Context, kind byte) error {
 			unsettled[key] = s
 		}
 	}
-	if k.unsettled, k.last, k.lastAt = unsettled, reading.Revision, began; err == nil {
+	k.unsettled, k.last, k.lastAt = unsettled, reading.Revision, began
+	if err == nil {
 		k.wasWhole.Store(true)
 	}
 	return err
@@ -306,7 +309,8 @@ func (k *kindView) noteAnswers(found map[[16]byte]held, reading journal.Reading,
 func (s slot) next(now sighting, r *record, listed time.Time) slot {
 	isAhead := len(now.value) > 0 && (r == nil || now.until.Sub(time.UnixMicro(r.horizon)) > lifeSlack)
 	if r != nil && r.stamp > s.stamp {
-		if s.stamp = r.stamp; !isAhead {
+		s.stamp = r.stamp
+		if !isAhead {
 			s.inForce = held{r.value, time.UnixMicro(r.until)}
 		}
 		if now.revision == (revision{}) && !bytes.Equal(r.value, s.seen.value) {
@@ -347,7 +351,8 @@ func (r *Registers) readSince(kind byte, since *journal.Position, slots map[[16]
 		}
 	}
 	changed, next := r.changes.Since(*since)
-	if *since = next; changed == nil {
+	*since = next
+	if changed == nil {
 		for id := range r.entries {
 			add(id)
 		}

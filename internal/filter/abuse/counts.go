@@ -120,7 +120,8 @@ func (t *counts) sum(k key, m measure, span time.Duration) (n int) {
 
 // hold adds n, which may be negative, to the recipients that open transactions have for k.
 func (t *counts) hold(k key, n int) {
-	if t.held[k] += n; t.held[k] == 0 {
+	t.held[k] += n
+	if t.held[k] == 0 {
 		delete(t.held, k)
 	}
 }
@@ -176,7 +177,8 @@ func (t *counts) merge(k key, c cell) bool {
 		for i := range a.cells {
 			if old := &a.cells[i]; old.origin == c.origin && old.serial == c.serial {
 				grows := c.n > old.n
-				if old.n = max(old.n, c.n); c.origin == anyOrigin {
+				old.n = max(old.n, c.n)
+				if c.origin == anyOrigin {
 					old.opened = max(old.opened, c.opened)
 				}
 				return grows
@@ -211,7 +213,8 @@ func (t *counts) drop(k key, gone func(cell) bool) {
 	a := l.accounts[k.sender]
 	freed := len(a.cells)
 	a.cells = slices.DeleteFunc(a.cells, gone)
-	if freed -= len(a.cells); len(a.cells) == 0 {
+	freed -= len(a.cells)
+	if len(a.cells) == 0 {
 		freed += accountLoad
 		delete(l.accounts, k.sender)
 	}

@@ -88,7 +88,8 @@ func (g *Guard) callFollowers(ctx context.Context, followers map[string]*followe
 		f.busy.Store(true)
 		calling.Go(func() {
 			defer f.busy.Store(false)
-			if f.heard = g.updateFollower(ctx, m.Name, f); !f.heard && ctx.Err() == nil {
+			f.heard = g.updateFollower(ctx, m.Name, f)
+			if !f.heard && ctx.Err() == nil {
 				f.next = time.Now().Add(silentWait)
 			}
 		})

@@ -119,7 +119,8 @@ func (g *Guard) writeRegisters(ctx context.Context) {
 	}()
 	for wait := renewEvery; await(ctx, g.unsent, wait); {
 		tried, err := g.writeQueued(ctx)
-		if wait = renewEvery; errors.Is(err, cluster.ErrRedis) {
+		wait = renewEvery
+		if errors.Is(err, cluster.ErrRedis) {
 			wait = retryEvery
 		}
 		if tried && g.Archive != nil {

@@ -53,7 +53,8 @@ func buildMatcher(l *banlist.List) (*matcher, int) {
 func (m *matcher) findLink(link filter.Link, to []filter.Recipient) (entry int, is bool) {
 	find := func(name string) (int, bool) { entry, is := m.hosts[name]; return entry, is }
 	host := strings.TrimRight(link.Host, ".")
-	if entry, is = dnsname.FindNearest(host, find); is || !m.paged[host] {
+	entry, is = dnsname.FindNearest(host, find)
+	if is || !m.paged[host] {
 		return entry, is
 	}
 	_, address, _ := strings.Cut(link.URL, "://")
@@ -62,7 +63,8 @@ func (m *matcher) findLink(link filter.Link, to []filter.Recipient) (entry int, 
 	page := banlist.NamePage(host, path)
 	if m.queried[page] { // else the query, which a sender can make long, need not be read
 		for _, name := range listNames(banlist.NamePage(host, rest), to) {
-			if entry, is = find(name); is {
+			entry, is = find(name)
+			if is {
 				return entry, is
 			}
 		}

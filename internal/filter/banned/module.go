@@ -59,7 +59,8 @@ func (m *Module) Open(_ *filter.Session, e *filter.Envelope, ch *filter.Channel)
 			}
 			seen[l.Sum] = true
 			one := sought{matcher: m.matchers.Get(r.Tenant(), l.Sum, func() (*matcher, int) { return buildMatcher(l) }), list: l}
-			if s.lists = append(s.lists, one); one.words != nil {
+			s.lists = append(s.lists, one)
+			if one.words != nil {
 				words = append(words, one.words)
 			}
 		}

@@ -75,7 +75,8 @@ func (a *arrival) Field(p *filter.Part, f mime.Field) {
 	case a.thread == nil && isNamed(f.Name, "References"):
 		for rest := f.Value; len(rest) > 0; {
 			var id string
-			if id, rest = cutID(rest); id == "" {
+			id, rest = cutID(rest)
+			if id == "" {
 				continue
 			}
 			if len(a.thread) == mostThread {

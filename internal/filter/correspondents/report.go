@@ -68,7 +68,8 @@ func (r *report) note(name, value []byte) {
 func (r *report) data(p *filter.Part, b []byte) {
 	for r != nil && p == r.returned && !r.ended && len(b) > 0 {
 		line, rest, whole := bytes.Cut(b, []byte("\n"))
-		if line = bytes.TrimRight(line, "\r"); len(line) > 0 {
+		line = bytes.TrimRight(line, "\r")
+		if len(line) > 0 {
 			if !r.inLine && line[0] != ' ' && line[0] != '\t' {
 				r.endField()
 			}

@@ -143,7 +143,8 @@ func (s *scanner) judgeNames(words, addresses, replyTo []string) {
 		}
 		f := &s.found[i]
 		f.served = f.served || use == byService
-		if f.owner = f.owner || use == byOwner; use != byOther || f.name {
+		f.owner = f.owner || use == byOwner
+		if use != byOther || f.name {
 			return ""
 		}
 		f.name = true

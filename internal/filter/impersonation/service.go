@@ -35,7 +35,8 @@ func (v *service) addField(f mime.Field) {
 			return
 		}
 		var m mime.Mailbox
-		if m, list = mime.NextMailbox(list); len(m.Domain) > 0 {
+		m, list = mime.NextMailbox(list)
+		if len(m.Domain) > 0 {
 			box := policy.Mailbox{Local: string(m.Local), Domain: string(m.Domain)}
 			v.replyTo = append(v.replyTo, string(box.AppendTo(nil)))
 		}

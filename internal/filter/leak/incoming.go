@@ -60,7 +60,8 @@ func (s *WordScanner) readVisible(piece visible.Piece) {
 		s.pages[piece.Part] = t
 	}
 	s.part = piece.Part
-	if t.write(piece.Text); piece.Last {
+	t.write(piece.Text)
+	if piece.Last {
 		t.end()
 		delete(s.pages, piece.Part)
 	}
@@ -106,7 +107,8 @@ func (s *WordScanner) skip(w *words, b []byte) (n int) {
 		if feeds, tokens := quoting&^signs&skipped, firsts&^quoting&skipped; feeds|tokens != 0 {
 			w.newLine = feeds > tokens
 		}
-		if n += size; size == 0 || !more {
+		n += size
+		if size == 0 || !more {
 			return n
 		}
 	}
@@ -135,7 +137,8 @@ func (t *text) writeWords(b []byte) {
 				token = append(token, small[b[i]])
 			}
 		}
-		if w.token = token; i == len(b) {
+		w.token = token
+		if i == len(b) {
 			return
 		}
 		r, n := rune(b[i]), 1

@@ -102,11 +102,13 @@ func (m *markup) readText(b []byte) (rest []byte) {
 	i := 0
 	if !textEnds.Has(b[0]) {
 		i = textEnds.Find(b)
-		if m.show(b[:i]); i == len(b) {
+		m.show(b[:i])
+		if i == len(b) {
 			return nil
 		}
 	}
-	if m.state, m.name = inName, m.name[:0]; b[i] == '&' {
+	m.state, m.name = inName, m.name[:0]
+	if b[i] == '&' {
 		m.state, m.name = inEntity, append(m.name, '&')
 	}
 	return b[i+1:]
@@ -217,7 +219,8 @@ func (m *markup) readComment(b []byte) (rest []byte) {
 	if dashes < len(text) {
 		m.run = 0
 	}
-	if m.run += dashes; closed {
+	m.run += dashes
+	if closed {
 		if m.run >= 2 {
 			m.state = inText
 		}
@@ -345,7 +348,8 @@ func (m *markup) end() {
 	if m.state == inEntity {
 		m.endEntity()
 	}
-	if m.main.end(); m.aside != nil {
+	m.main.end()
+	if m.aside != nil {
 		m.aside.end()
 	}
 	m.markupState = markupState{}

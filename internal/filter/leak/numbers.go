@@ -36,7 +36,8 @@ func (n *numbers) add(s *search, c byte) {
 	default:
 		n.inLink = beginsLink(n.line, c)
 	}
-	if n.line = append(n.line, c); len(n.line) >= lineSize {
+	n.line = append(n.line, c)
+	if len(n.line) >= lineSize {
 		n.scan(s, len(n.line)-reach)
 		gone := n.next - reach
 		n.line = slices.Delete(n.line, 0, gone)
@@ -92,7 +93,8 @@ func (b window) skip(i int, set string, most int) int {
 // skipGap returns the place after what may stand between the groups of a number: up to two blanks, a
 // hyphen, or the end of a line with the next line's quote marks. Wider gaps and tabs are a table's.
 func (b window) skipGap(i int) (next int, wraps bool) {
-	if i = b.skip(i, " ", 2); b.at(i) == '-' {
+	i = b.skip(i, " ", 2)
+	if b.at(i) == '-' {
 		i = b.skip(i+1, " ", 1)
 	}
 	if end := b.skip(i, "\r", 1); b.at(end) == '\n' {
@@ -169,7 +171,8 @@ func (b window) readGroups(i int, sizes []int, number []byte) (_ []byte, end int
 		}
 		number, end = append(number, b[i:i+size]...), i+size
 		var wraps bool
-		if i, wraps = b.skipGap(end); wraps {
+		i, wraps = b.skipGap(end)
+		if wraps {
 			lines++
 		}
 	}
@@ -200,7 +203,8 @@ func (b window) readIBAN(i int, number []byte) (_ []byte, end int) {
 		}
 		number, end = append(number, b[i]), i+1
 		var wraps bool
-		if i, wraps = b.skipGap(end); wraps {
+		i, wraps = b.skipGap(end)
+		if wraps {
 			lines++
 		}
 	}

@@ -43,7 +43,8 @@ func newWordList(entries []string, incoming *WordScanner) *WordList {
 			tokens = tokens[:0]
 			t := text{search: &search{missing: [kinds]int{word: 1}, incoming: incoming}, words: words{growing: &tokens}}
 			t.write([]byte(spelling))
-			if t.end(); len(tokens) > 0 {
+			t.end()
+			if len(tokens) > 0 {
 				l.addStart(tokens)
 				l.phrases = append(l.phrases, phrase{string(tokens), i})
 			}

@@ -97,7 +97,8 @@ func fit(ctx context.Context, bg backgroundFunc, good, spam []*example) *model {
 			return nil
 		}
 		for i, x := range all {
-			if yieldNowAndThen(i); x.Sender%folds == fold {
+			yieldNowAndThen(i)
+			if x.Sender%folds == fold {
 				sum := w.sum(&x.features)
 				heard.add(x, sum)
 				m.tests = append(m.tests, test{x, sum})

@@ -181,7 +181,8 @@ func (n *Lesson) addReceived(ctx context.Context, kind Kind, name string, m *sto
 	s := &Sampler{Learner: n.learner, Sites: n.Sites, Traced: len(m.arrival.Identities) > 0, Proven: from.Name, Other: from.Other}
 	s.Noted, s.Envelope = m.arrival.Identities, m.arrival.Envelope
 	n.message = m.appendUnmarked(n.message[:0], n.SubjectMark)
-	if n.Pass(ctx, s, n.message, cmp.Or(at, time.Now())); s.Sample == nil {
+	n.Pass(ctx, s, n.message, cmp.Or(at, time.Now()))
+	if s.Sample == nil {
 		n.summary.LeftOut.Unreadable++
 		return
 	}
@@ -195,7 +196,8 @@ func (n *Lesson) addReceived(ctx context.Context, kind Kind, name string, m *sto
 	}
 	name = strings.ToValidUTF8(strings.Clone(name[max(0, len(name)-longestName):]), "\uFFFD")
 	n.notes[x.ID] = note{name, s.Sample.circumstances, m.listExtensions(n.learner.key)}
-	if n.pending = append(n.pending, x); len(n.pending) == mostPending {
+	n.pending = append(n.pending, x)
+	if len(n.pending) == mostPending {
 		n.stage()
 	}
 }
@@ -210,10 +212,12 @@ func (n *Lesson) stage() {
 	n.floors = map[quotaKey]int64{}
 	for _, x := range all {
 		own, label := quotaKey{btoi(x.Spam), x.Sender}, quotaKey{btoi(x.Spam), 0}
-		if counts[own]++; counts[own] == mostOfSender {
+		counts[own]++
+		if counts[own] == mostOfSender {
 			n.floors[own] = x.Arrived
 		}
-		if counts[label]++; counts[label] == mostOfLabel {
+		counts[label]++
+		if counts[label] == mostOfLabel {
 			n.floors[label] = x.Arrived
 		}
 	}
@@ -248,10 +252,12 @@ func (n *Lesson) Finish(ctx context.Context) (Summary, error) {
 	if shared.limited[n.tenant] && !n.Undo {
 		s.Limits = append(s.Limits, n.describeShare(tests))
 	}
-	if s.Counts, s.Lack = m.counts(), m.describeLack(); s.Counts && slices.Contains(m.leftOut, n.tenant) {
+	s.Counts, s.Lack = m.counts(), m.describeLack()
+	if s.Counts && slices.Contains(m.leftOut, n.tenant) {
 		s.Counts, s.Lack = false, "The model rests on other tenants' examples, which contradict these."
 	}
-	if s.TagsAlone = s.Counts && m.tagsAlone(); s.Counts && !n.Undo {
+	s.TagsAlone = s.Counts && m.tagsAlone()
+	if s.Counts && !n.Undo {
 		s.Trial = n.try(m, tests)
 		n.tryEveryday(ctx, m, s.Trial)
 	}
@@ -281,7 +287,8 @@ func (n *Lesson) enter(misfiled []*example) {
 	for _, x := range misfiled {
 		isMisfiled[x.ID] = true
 		if note, is := n.notes[x.ID]; is {
-			if s.LeftOut.Misfiled++; len(s.Misfiled) < mostNames {
+			s.LeftOut.Misfiled++
+			if len(s.Misfiled) < mostNames {
 				s.Misfiled = append(s.Misfiled, note.name)
 			}
 		}

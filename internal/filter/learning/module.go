@@ -118,7 +118,8 @@ func (s *scanner) judge(from sender.Placing) {
 			f.Score = points
 		}
 	}
-	if s.reading.guess = max(f.Score, s.second.Points); f.Score == 0 {
+	s.reading.guess = max(f.Score, s.second.Points)
+	if f.Score == 0 {
 		return
 	}
 	if f.Score < 0 {

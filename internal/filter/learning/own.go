@@ -31,7 +31,8 @@ func fitAll(ctx context.Context, bg backgroundFunc, all []*example, most int) *m
 	}
 	good, spam := chooseLessons(slices.DeleteFunc(shared, func(x *example) bool { return x.dissents(m.leftOut) }))
 	sharedLessons := slices.Concat(good, spam)
-	if m.fitPanels(ctx, bg, sharedLessons); several && ctx.Err() == nil {
+	m.fitPanels(ctx, bg, sharedLessons)
+	if several && ctx.Err() == nil {
 		m.fitOwn(ctx, bg, m.listPupils(all, sharedLessons), sharedLessons, most)
 	}
 	if ctx.Err() != nil {
@@ -44,7 +45,8 @@ func fitAll(ctx context.Context, bg backgroundFunc, all []*example, most int) *m
 func (m *model) fitOwn(ctx context.Context, bg backgroundFunc, pupils []pupil, sharedLessons []*example, most int) {
 	m.limited = map[uint64]bool{}
 	for i, p := range pupils {
-		if m.limited[p.tenant] = p.unshared.sum() > 0 || m.panels[p.tenant] == nil; i >= most {
+		m.limited[p.tenant] = p.unshared.sum() > 0 || m.panels[p.tenant] == nil
+		if i >= most {
 			continue
 		}
 		own := fitLessons(ctx, bg, p.lessons)
@@ -97,7 +99,8 @@ func (m *model) listPupils(all, sharedLessons []*example) (pupils []pupil) {
 		// What an operator has said of a sender in another tenant's mail holds here too.
 		p.lessons = slices.DeleteFunc(slices.Concat(good, spam), func(x *example) bool { return !standings.teaches(x) || x.isForeign(tenant) })
 		for _, x := range p.lessons {
-			if p.lost += btoi(isLost(x)); x.Source == byUser && !isShared[x] {
+			p.lost += btoi(isLost(x))
+			if x.Source == byUser && !isShared[x] {
 				p.unshared.add(x.kind())
 			}
 		}

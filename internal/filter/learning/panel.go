@@ -88,7 +88,8 @@ func assignPartial(teachers []uint64) map[uint64][]int {
 	lacking := map[uint64][]int{}
 	for rank, tenant := range teachers {
 		i := rank % mostPartial
-		if lacking[tenant] = []int{i}; len(teachers) > mostPartial {
+		lacking[tenant] = []int{i}
+		if len(teachers) > mostPartial {
 			distance := min(1+rank/mostPartial, mostPartial/2)
 			lacking[tenant] = []int{i, (i + distance) % mostPartial}
 		}

@@ -75,7 +75,8 @@ func openScanner(k *key, ch *filter.Channel) *scanner {
 }
 
 func (s *scanner) takeExcerpt(text []byte) {
-	if s.text = s.key.hashText(text); s.stored {
+	s.text = s.key.hashText(text)
+	if s.stored {
 		s.atOnce = s.key.hashTextAtOnce(text)
 	}
 	if s.unhashed != nil {
@@ -165,7 +166,8 @@ func (s *scanner) PartData(p *filter.Part, b []byte) {
 }
 
 func (s *scanner) addLink(l filter.Link) {
-	if s.links++; s.links > mostLinks || s.finished {
+	s.links++
+	if s.links > mostLinks || s.finished {
 		return
 	}
 	c := &s.collector

@@ -140,7 +140,8 @@ func splitSurplus(all []*example, room int64) (kept, surplus []*example) {
 	senders := quota{}
 	all = slices.DeleteFunc(all, func(x *example) bool {
 		key := quotaKey{x.chooseShelf(), x.Sender}
-		if senders[key]++; senders[key] > mostOfSender {
+		senders[key]++
+		if senders[key] > mostOfSender {
 			surplus = append(surplus, x)
 		}
 		return senders[key] > mostOfSender

@@ -159,7 +159,8 @@ func (l *Learner) find(ctx context.Context, q query) *example {
 	for _, answer := range l.config.Pods.Call(ctx, learnCall, q.append(l.beginCall(askFind))) {
 		answer, ok := bytes.CutPrefix(answer, []byte{formatVersion})
 		if found, err := parseExamples(answer, true); ok && err == nil && len(found) == 1 {
-			if best = q.choose(best, found[0]); best != nil && q.rate(best) == bestFit {
+			best = q.choose(best, found[0])
+			if best != nil && q.rate(best) == bestFit {
 				break
 			}
 		}

@@ -125,7 +125,8 @@ func (m *storedMail) listCorrespondents(shared *sites.List) (names []string) {
 	for _, list := range slices.Concat(m.values("To"), m.values("Cc"), m.values("Bcc")) {
 		for len(list) > 0 && len(names) <= mostPersonal {
 			var box mime.Mailbox
-			if box, list = mime.NextMailbox(list); len(box.Domain) > 0 {
+			box, list = mime.NextMailbox(list)
+			if len(box.Domain) > 0 {
 				names = append(names, sender.NameOf(string(box.Local)+"@"+string(box.Domain), shared))
 			}
 		}
@@ -183,7 +184,8 @@ func (m *storedMail) listAddresses(fields ...string) (all []string) {
 		for _, list := range m.values(name) {
 			for len(list) > 0 && len(all) < mostRestored {
 				var box mime.Mailbox
-				if box, list = mime.NextMailbox(list); len(box.Local) > 0 && len(box.Domain) > 0 {
+				box, list = mime.NextMailbox(list)
+				if len(box.Local) > 0 && len(box.Domain) > 0 {
 					all = append(all, strings.ToLower(string(box.Local)+"@"+string(box.Domain)))
 				}
 			}

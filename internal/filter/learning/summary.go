@@ -131,7 +131,8 @@ func (n *Lesson) tryEveryday(ctx context.Context, m *model, t *Trial) {
 		if one.Proof == everyday.Signed || one.Proof == everyday.BySPF {
 			s.Proven = sender.NameOf(one.Sender, n.Sites)
 		}
-		if n.Pass(ctx, s, []byte(one.Content), now); s.Sample == nil {
+		n.Pass(ctx, s, []byte(one.Content), now)
+		if s.Sample == nil {
 			continue
 		}
 		t.Everyday++

@@ -67,7 +67,8 @@ func removeRetired(all []*example, retired []uint16) []*example {
 	for i, x := range all {
 		text, rest := x.list[:x.sizes[textGroup]], x.list[x.sizes[textGroup]:]
 		build, markup := rest[:x.sizes[buildGroup]], rest[x.sizes[buildGroup]:]
-		if yieldNowAndThen(i); slices.ContainsFunc(build, isRetired) {
+		yieldNowAndThen(i)
+		if slices.ContainsFunc(build, isRetired) {
 			build = slices.DeleteFunc(slices.Clone(build), isRetired)
 			bare := *x
 			bare.list, bare.sizes[buildGroup] = slices.Concat(text, build, markup), uint16(len(build))
@@ -96,7 +97,8 @@ func (w *weights) train(ctx context.Context, all []*example) {
 	pulls, random := make([]float64, len(all)), rand.New(rand.NewPCG(1, 0))
 	for range passes {
 		for step, i := range random.Perm(len(all)) {
-			if yieldNowAndThen(step); ctx.Err() != nil {
+			yieldNowAndThen(step)
+			if ctx.Err() != nil {
 				return
 			}
 			x, filled := all[i], 0

@@ -26,7 +26,8 @@ func (a address) hash() uint64 { return maphash.Comparable(seed, a) }
 // parseAddress reads a URL, with or without its scheme, or a host.
 func parseAddress(text string) (a address, ok bool) {
 	scheme, rest, isURL := strings.Cut(text, "://")
-	if isURL = isURL && !strings.ContainsFunc(scheme, isNoLetter); !isURL {
+	isURL = isURL && !strings.ContainsFunc(scheme, isNoLetter)
+	if !isURL {
 		rest = text
 	}
 	rest, _, hasFragment := strings.Cut(rest, "#")

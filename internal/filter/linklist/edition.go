@@ -65,7 +65,8 @@ func readEdition(r io.Reader, mostEntries int) (*edition, error) {
 			e.skip(n)
 		}
 		for _, a := range entries {
-			if count++; count > mostEntries {
+			count++
+			if count > mostEntries {
 				return nil, newProblem(TooLarge, "it has more than %d entries (max_entries)", mostEntries)
 			}
 			e.add(a, mostEntries)
@@ -85,7 +86,8 @@ func readEdition(r io.Reader, mostEntries int) (*edition, error) {
 }
 
 func (e *edition) skip(line int) {
-	if e.skipped++; e.skipped == 1 {
+	e.skipped++
+	if e.skipped == 1 {
 		e.firstSkipped = line
 	}
 }
@@ -151,7 +153,8 @@ type boundedReader struct {
 
 func (b *boundedReader) Read(p []byte) (int, error) {
 	n, err := b.r.Read(p)
-	if b.left -= int64(n); b.left < 0 {
+	b.left -= int64(n)
+	if b.left < 0 {
 		return 0, newProblem(TooLarge, "it is larger than %d MiB, or has no end", mostSize>>20)
 	}
 	return n, err

@@ -52,7 +52,8 @@ func (f *format) readLine(line string) (entries []address, ok bool) {
 			ok = f.readPlain(line)
 		}
 	}
-	if f.decided = f.decided || len(f.entries) > 0; !f.decided {
+	f.decided = f.decided || len(f.entries) > 0
+	if !f.decided {
 		heading := strings.TrimLeft(line, "# ")
 		f.headings = append(f.headings[max(0, len(f.headings)+1-mostHeadings):], heading)
 		ok = ok || slices.ContainsFunc([]rune(separators), func(r rune) bool { return findColumn(f.split(heading, r)) >= 0 })
@@ -221,7 +222,8 @@ func cutFilter(filter string) string {
 		}
 		filter = filter[:at]
 	}
-	if filter = strings.TrimRight(strings.TrimLeft(filter, "|"), "^|*"); strings.ContainsAny(strings.TrimPrefix(filter, "*."), "^*") {
+	filter = strings.TrimRight(strings.TrimLeft(filter, "|"), "^|*")
+	if strings.ContainsAny(strings.TrimPrefix(filter, "*."), "^*") {
 		return ""
 	}
 	return filter

@@ -151,7 +151,8 @@ func (s *Set) update(ctx context.Context, l *list) (pause time.Duration) {
 		}
 	default:
 		next := *before
-		if next.problem = problem; problem.Cause == Shrunk && next.shrunk.IsZero() {
+		next.problem = problem
+		if problem.Cause == Shrunk && next.shrunk.IsZero() {
 			next.shrunk = time.Now()
 		}
 		l.state.Store(&next)

@@ -50,7 +50,8 @@ func (s Status) String() string {
 	if s.Skipped > 0 {
 		text += fmt.Sprintf("; lines without one: %d, the first is line %d", s.Skipped, s.FirstSkipped)
 	}
-	if text += "; last change by " + s.Changed.Format(TimeLayout); s.Stale {
+	text += "; last change by " + s.Changed.Format(TimeLayout)
+	if s.Stale {
 		text += ". Warning: it seems frozen. " + StaleRemedy
 	}
 	return text

@@ -65,7 +65,8 @@ func (b *budget) take(perDay int, q *Question, n int) Cause {
 			return ""
 		}
 		b.bySender[sender]++
-		if b.byTenant[q.Tenant]++; isBeyond {
+		b.byTenant[q.Tenant]++
+		if isBeyond {
 			b.beyond++
 		}
 	}

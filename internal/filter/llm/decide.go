@@ -43,10 +43,12 @@ func (x *Message) IsWorthAsking(from sender.Placing, identities []filter.Identit
 
 // Ask returns the model's answer about the message. It sets q.Excerpt and q.Sender.
 func (x *Message) Ask(ctx context.Context, from sender.Sender, q Question) Answer {
-	if q.Excerpt = x.Excerpt(from.Name != ""); q.Excerpt == "" {
+	q.Excerpt = x.Excerpt(from.Name != "")
+	if q.Excerpt == "" {
 		return Answer{}
 	}
-	if q.Sender = from.Proven(); q.Sender == "" {
+	q.Sender = from.Proven()
+	if q.Sender == "" {
 		q.Sender = filter.CustomerNet(from.Client).String()
 	}
 	return x.module.Model.Ask(ctx, q)

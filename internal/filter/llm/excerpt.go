@@ -208,7 +208,8 @@ func (x *Message) Excerpt(authenticated bool, recipients ...string) string {
 		}
 	}
 	e := excerpt{From: m.describePeople(x.from), Authenticated: authenticated, Unsubscribe: x.listed}
-	if e.ReplyTo = m.describePeople(x.replyTo); e.ReplyTo == e.From {
+	e.ReplyTo = m.describePeople(x.replyTo)
+	if e.ReplyTo == e.From {
 		e.ReplyTo = ""
 	}
 	var subject []byte
@@ -246,7 +247,8 @@ func (x *Message) readShown() string {
 
 // hideInName masks a file's name. Its extension stays, although the rest may look like a token.
 func (m mask) hideInName(name string) string {
-	if name = clean([]byte(name)); !strings.Contains(name, "@") {
+	name = clean([]byte(name))
+	if !strings.Contains(name, "@") {
 		name = strings.ReplaceAll(name, "_", " ")
 	}
 	at := strings.LastIndexByte(name, '.')

@@ -59,7 +59,8 @@ func (h *health) note(c Cause) (pauses bool) {
 		}
 		return false
 	}
-	if h.inRow++; h.paused != "" || h.inRow < causes[c].pausesAfter {
+	h.inRow++
+	if h.paused != "" || h.inRow < causes[c].pausesAfter {
 		return false
 	}
 	h.paused = c
@@ -77,7 +78,8 @@ func (h *health) findTrouble() (usual Cause) {
 			continue
 		}
 		failures++
-		if counts[c]++; counts[c] > counts[usual] {
+		counts[c]++
+		if counts[c] > counts[usual] {
 			usual = c
 		}
 	}
@@ -152,11 +154,13 @@ func (m *Model) testUntilSound(last Answer) {
 			last.Cause = slow
 		}
 		m.mu.Lock()
-		if m.health.paused = last.Cause; !last.Cause.IsOfServer() {
+		m.health.paused = last.Cause
+		if !last.Cause.IsOfServer() {
 			m.health.paused, m.health.inRow = "", 0
 		}
 		m.mu.Unlock()
-		if m.tell(); !last.Cause.IsOfServer() {
+		m.tell()
+		if !last.Cause.IsOfServer() {
 			return
 		}
 	}

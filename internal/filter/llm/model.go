@@ -151,7 +151,8 @@ func (m *Model) request(ctx context.Context, q *Question) (a Answer) {
 		return Answer{Cause: paused}
 	}
 	defer func() { m.note(a) }()
-	if a.Cause = m.budget.check(m.settings.PerDay, q); a.Cause != "" {
+	a.Cause = m.budget.check(m.settings.PerDay, q)
+	if a.Cause != "" {
 		return a
 	}
 	if ctx.Err() != nil {

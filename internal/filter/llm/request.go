@@ -142,7 +142,8 @@ func readCompletion(body []byte) (a Answer) {
 		return a
 	}
 	first := (*c.Choices)[0]
-	if a.Word = parseWord(string(first.Message.Content)); a.Word != "" {
+	a.Word = parseWord(string(first.Message.Content))
+	if a.Word != "" {
 		a.Cause = ""
 	} else if first.FinishReason == "length" {
 		a.Cause = cutOff

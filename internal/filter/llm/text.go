@@ -49,7 +49,8 @@ func (t *text) Collect(b []byte) {
 func (t *text) add(r rune) {
 	switch {
 	case r > ' ' && r < 0x7f:
-		if t.run++; t.run <= longestRun {
+		t.run++
+		if t.run <= longestRun {
 			t.collected = append(t.collected, byte(r))
 		}
 	case unicode.IsSpace(r), r == 0x2800: // the empty braille cell pads previews
@@ -133,7 +134,8 @@ func replaceFold(s, old, with string) string {
 		if at < 0 || start+len(old) > len(s) {
 			break
 		}
-		if from += at + 1; strings.EqualFold(s[start:start+len(old)], old) {
+		from += at + 1
+		if strings.EqualFold(s[start:start+len(old)], old) {
 			s, from = s[:start]+with+s[start+len(old):], start+len(with)+anchor
 		}
 	}
@@ -152,7 +154,8 @@ func (m mask) hide(s string, length int) string {
 		}
 		afterLink = strings.HasSuffix(hidden, markLink)
 		for _, r := range hidden {
-			if length--; length < 0 {
+			length--
+			if length < 0 {
 				break
 			}
 			if unicode.IsDigit(r) {
@@ -177,7 +180,8 @@ func (m mask) hideInWord(word string) string {
 	if strings.ContainsAny(word, "/?#") || strings.Contains(strings.ToLower(word), "www.") {
 		word = linkPattern.ReplaceAllLiteralString(word, markLink)
 	}
-	if word = m.hideRecipients(strings.ReplaceAll(word, "%40", "@")); strings.Contains(word, "@") { // it may be a recipient's other address
+	word = m.hideRecipients(strings.ReplaceAll(word, "%40", "@"))
+	if strings.Contains(word, "@") { // it may be a recipient's other address
 		return localPattern.ReplaceAllLiteralString(word, markName+"@")
 	}
 	if len(word) > longestWord {

@@ -89,7 +89,8 @@ func (m *Memory) Run(ctx context.Context) {
 		m.mu.Lock()
 		isDue := len(m.unstored) > 0
 		m.mu.Unlock()
-		if credit = min(credit+flushEvery, flushBurst*time.Minute); isDue && credit >= time.Minute {
+		credit = min(credit+flushEvery, flushBurst*time.Minute)
+		if isDue && credit >= time.Minute {
 			credit -= time.Minute
 			_ = m.Flush(ctx) // the next one tries again; stores report their own failures
 		}

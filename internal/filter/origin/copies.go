@@ -106,11 +106,13 @@ func (m *Memory) FindCopies(ctx context.Context, s Search) (f Found) {
 		reading.Go(func() { stored = m.archive.findCopies(ctx, s, of) })
 	}
 	remembered := m.recallEverywhere(ctx, q, of)
-	if reading.Wait(); m.archive == nil {
+	reading.Wait()
+	if m.archive == nil {
 		return remembered
 	}
 	f, known := stored, map[string]bool{}
-	if f.Copies, f.Silent = nil, append(remembered.Silent, stored.Silent...); s.From == 0 {
+	f.Copies, f.Silent = nil, append(remembered.Silent, stored.Silent...)
+	if s.From == 0 {
 		f.Copies = remembered.Copies
 	}
 	if s.Parts != nil && remembered.Since.Before(f.Since) {
@@ -135,7 +137,8 @@ func (m *Memory) recallEverywhere(ctx context.Context, q question, of matcher) F
 		if !decode(answer, &r) {
 			f.Silent = append(f.Silent, pod.Name)
 		}
-		if f.Copies = append(f.Copies, r.Copies...); r.Since.After(f.Since) {
+		f.Copies = append(f.Copies, r.Copies...)
+		if r.Since.After(f.Since) {
 			f.Since = r.Since
 		}
 	}
@@ -210,7 +213,8 @@ func (a *Archive) findCopies(ctx context.Context, s Search, of matcher) Found {
 	t.Reach = s.From
 	for width := 60; t.Reach < end && (t.Reach == s.From || !t.isSpent()); width = min(2*width, widestList) {
 		to := min(t.Reach+width, end)
-		if t.read(ctx, t.list(ctx, to), to, s.From); t.Reach < to {
+		t.read(ctx, t.list(ctx, to), to, s.From)
+		if t.Reach < to {
 			break
 		}
 	}
@@ -277,12 +281,14 @@ func (t *step) read(ctx context.Context, objects []object, to, from int) {
 		if errors.Is(err, store.ErrNone) { // it has expired meanwhile
 			err = nil
 		}
-		if t.noteFailure(err); unopened.Count() > 0 {
+		t.noteFailure(err)
+		if unopened.Count() > 0 {
 			t.noteFailure(sealed.ErrUnopened)
 		}
 		next += len(names)
 	}
-	if t.Reach = to; next < len(objects) {
+	t.Reach = to
+	if next < len(objects) {
 		t.Reach = objects[next].distance
 		t.noteFailure(ctx.Err())
 	}

@@ -38,7 +38,8 @@ func (f *Finder) FindMany(ctx context.Context, ids []string, requests int) map[s
 		}
 		lacking = slices.DeleteFunc(lacking, func(id string) bool { return found[id].Sketch != nil })
 	}
-	if take(f.memory.listSketched(ids)...); len(lacking) > 0 {
+	take(f.memory.listSketched(ids)...)
+	if len(lacking) > 0 {
 		take(f.memory.askForMany(ctx, lacking)...)
 	}
 	if len(lacking) == 0 || f.memory.archive == nil {
@@ -53,7 +54,8 @@ func (f *Finder) FindMany(ctx context.Context, ids []string, requests int) map[s
 		}
 	}
 	for _, o := range f.memory.archive.findMany(ctx, unread, requests) {
-		if f.recalled.Add(o.ID, o); o.Sketch != nil {
+		f.recalled.Add(o.ID, o)
+		if o.Sketch != nil {
 			found[o.ID] = o
 		}
 	}

@@ -151,7 +151,8 @@ func (m *Memory) Find(ctx context.Context, id string) (o Origin, err error) {
 
 // ListForgotten returns those of some messages of which Find is sure to have no sketch. It reads no object.
 func (m *Memory) ListForgotten(ctx context.Context, ids []string) []string {
-	if ids = m.listLacking(ids); len(ids) > 0 {
+	ids = m.listLacking(ids)
+	if len(ids) > 0 {
 		ids = m.askWhichLack(ctx, ids)
 	}
 	if m.archive != nil {

@@ -230,7 +230,8 @@ func (p *pool) acquire() bool {
 func (p *pool) release() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.users--; p.users == 0 {
+	p.users--
+	if p.users == 0 {
 		p.stopped = true
 		p.stop()
 	}

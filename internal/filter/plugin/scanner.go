@@ -292,7 +292,8 @@ func (s *scanner) tenant() string {
 func (s *scanner) frames(late []byte) (pieces [][]byte) {
 	b := append(appendFrame(nil, "envelope", s.encodeEnvelope()), s.small...)
 	add := func(kind string, content []byte) {
-		if b = appendHead(b, kind, len(content)); len(content) <= copied {
+		b = appendHead(b, kind, len(content))
+		if len(content) <= copied {
 			b = append(b, content...)
 		} else {
 			pieces, b = append(pieces, b, content), nil

@@ -42,7 +42,8 @@ func (x *Index) Mute(v Voice, muted bool) {
 	if x.muted == nil {
 		x.muted = map[Voice]bool{}
 	}
-	if x.muted[v] = true; !muted {
+	x.muted[v] = true
+	if !muted {
 		delete(x.muted, v)
 	}
 }
@@ -196,7 +197,8 @@ func (x *Index) remove(id string) {
 	delete(x.byID, id)
 	for _, k := range r.listKeys() {
 		at, _ := slices.BinarySearchFunc(x.lists[k], r, Compare)
-		if x.lists[k] = slices.Delete(x.lists[k], at, at+1); len(x.lists[k]) == 0 {
+		x.lists[k] = slices.Delete(x.lists[k], at, at+1)
+		if len(x.lists[k]) == 0 {
 			delete(x.lists, k)
 		}
 	}

@@ -42,7 +42,8 @@ func (x *Index) ReplaceSketch(id fingerprint.ID, before, now *fingerprint.Sketch
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	old := hashLure(before)
-	if delete(x.lures[old], id); len(x.lures[old]) == 0 {
+	delete(x.lures[old], id)
+	if len(x.lures[old]) == 0 {
 		delete(x.lures, old)
 	}
 	links := hashLure(now)

@@ -167,7 +167,8 @@ var errRecord = errors.New("malformed record of a report")
 func Parse(b []byte) (*Record, error) {
 	var head recordHead
 	n, err := binary.Decode(b, binary.BigEndian, &head)
-	if b = b[n:]; err != nil || head.Role > Operator || len(b) < 8*int(head.Campaigns) {
+	b = b[n:]
+	if err != nil || head.Role > Operator || len(b) < 8*int(head.Campaigns) {
 		return nil, errRecord
 	}
 	r := &Record{Time: time.UnixMicro(head.Time), Role: head.Role, Text: head.Text, Voter: head.Voter}

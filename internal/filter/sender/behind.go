@@ -94,7 +94,8 @@ func (f *Facts) attribute(s Sender, h *Header) (_ Sender, unconfirmed claim) {
 		return s, claim{}
 	}
 	s.Collective = h.list
-	if s.Role, s.For = f.findPasser(s, h); s.For != "" || h.list {
+	s.Role, s.For = f.findPasser(s, h)
+	if s.For != "" || h.list {
 		return s, claim{}
 	}
 	listed := f.sites().IsService(s.Author)
@@ -123,7 +124,8 @@ func (f *Facts) findPasser(s Sender, h *Header) (Role, string) {
 	path, by := f.Envelope.From, ""
 	for _, i := range f.Identities {
 		if i.Method == "spf" && i.Authenticates && !path.IsNull() {
-			if by = f.name(strings.ToLower(path.Local()), i.Domain); by == s.Name || i.Domain == f.Read.domain {
+			by = f.name(strings.ToLower(path.Local()), i.Domain)
+			if by == s.Name || i.Domain == f.Read.domain {
 				return Itself, ""
 			}
 		}
@@ -133,7 +135,8 @@ func (f *Facts) findPasser(s Sender, h *Header) (Role, string) {
 	}
 	list := f.sites()
 	if list.IsService(s.Author) || list.IsService(f.Read.domain) || list.IsBrand(f.Read.domain) {
-		if by = cmp.Or(by, f.name("", h.firstTo)); by != "" && by != s.Name {
+		by = cmp.Or(by, f.name("", h.firstTo))
+		if by != "" && by != s.Name {
 			return Customer, by
 		}
 	} else if by != "" {
@@ -195,7 +198,8 @@ func (f *From) displayName() []byte {
 // learned service, or "".
 func Assume(from [][]byte, h *Header, shared *sites.List) (s Sender, ifLearned string) {
 	f := Facts{Read: ReadFrom(from), Sites: shared}
-	if s = Identify(f); s.Author != "" {
+	s = Identify(f)
+	if s.Author != "" {
 		s.Name = f.name(f.Read.local, f.Read.domain)
 	}
 	s, c := f.attribute(s, h)

@@ -51,7 +51,8 @@ func (k *Known) File(ctx context.Context, tenant string, names []string) (int, e
 		}
 		fitting := k.chargeShare(subjects, counts, values)
 		n, err := k.setFiled(ctx, tenant, some[:fitting], seen)
-		if done += n; err != nil {
+		done += n
+		if err != nil {
 			return done, err
 		}
 		if fitting < len(some) {
@@ -114,7 +115,8 @@ func (k *Known) setFiled(ctx context.Context, tenant string, names []string, val
 	}
 	for some := range slices.Chunk(names, filedAtOnce) {
 		n, err := k.setConfirmed(ctx, listFiledSubjects(tenant, some), value)
-		if done += n; err != nil {
+		done += n
+		if err != nil {
 			return done, err
 		}
 	}

@@ -67,7 +67,8 @@ func (f *From) add(value []byte) {
 		list, field.Encoded = mime.AppendWords(nil, list), true
 	}
 	for len(list) > 0 {
-		if f.elements++; f.elements > mostElements {
+		f.elements++
+		if f.elements > mostElements {
 			break
 		}
 		m, rest := mime.NextMailbox(list)
@@ -140,7 +141,8 @@ func (r *Reader) Take(p *filter.Part, f mime.Field) *Field {
 	if p.Parent != nil || r.seen == mostFields || !bytes.EqualFold(f.Name, []byte("From")) {
 		return nil
 	}
-	if r.seen++; len(r.Fields) < r.seen {
+	r.seen++
+	if len(r.Fields) < r.seen {
 		r.add(f.Value)
 	}
 	return &r.Fields[r.seen-1]

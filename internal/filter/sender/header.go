@@ -58,9 +58,10 @@ func (h *Header) takeRecipients(list []byte, e *filter.Envelope) {
 		var m mime.Mailbox
 		m, list = mime.NextMailbox(list)
 		h.addresses++
-		if h.addressed = slices.ContainsFunc(e.Recipients, func(r filter.Recipient) bool {
+		h.addressed = slices.ContainsFunc(e.Recipients, func(r filter.Recipient) bool {
 			return strings.EqualFold(r.To.Domain(), string(m.Domain))
-		}); h.addressed {
+		})
+		if h.addressed {
 			return
 		}
 		if domain := dkim.Domain(string(m.Domain)); domain != "" {

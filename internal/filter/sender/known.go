@@ -208,7 +208,8 @@ func (k *Known) addReports(tenant, name string, values []byte, ages []time.Durat
 	}
 	for i, by := range [...]string{ofTenant: tenant, ofOperator: ""} {
 		if ham, age, found := reports.LastReport(by, name); found && (values[i] == withdrawn || age <= ages[i]) {
-			if values[i], ages[i] = doubted, age; ham {
+			values[i], ages[i] = doubted, age
+			if ham {
 				values[i] = vouched
 			}
 		}

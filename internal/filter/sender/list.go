@@ -78,7 +78,8 @@ func readMention(name string, value []byte) mention {
 		_, value, _ = bytes.Cut(value, []byte("mailto:"))
 	case "mailing-list": // "list talk@x.test; contact …", and ezmlm's "contact talk-help@x.test; run by ezmlm"
 		var isList bool
-		if value, isList = bytes.CutPrefix(bytes.TrimSpace(value), []byte("list")); !isList {
+		value, isList = bytes.CutPrefix(bytes.TrimSpace(value), []byte("list"))
+		if !isList {
 			value, suffix = bytes.TrimPrefix(value, []byte("contact")), "-help"
 		}
 	case "sender":

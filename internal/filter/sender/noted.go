@@ -38,7 +38,8 @@ func ReadArrival(header []mime.Field, hostname string) Arrival {
 		if !isField(f, "Received") {
 			continue
 		}
-		if hops++; a.Outside || hops > mostHops {
+		hops++
+		if a.Outside || hops > mostHops {
 			next = i
 			break
 		}

@@ -77,7 +77,8 @@ func Identify(f Facts) Sender {
 		f.Read = ReadFrom(f.From)
 	}
 	s := f.identify(f.Read.local, f.Read.domain)
-	if s.List = f.findList(); s.List != "" {
+	s.List = f.findList()
+	if s.List != "" {
 		s.Unvouched = f.Read.isAmbiguous() || s.Name == "" && f.isOfTenant(f.Read.domain)
 	}
 	return s
@@ -90,7 +91,8 @@ func (f *Facts) identify(local, domain string) Sender {
 		s.Author = local + "@" + domain
 	}
 	if proof := f.findProof(domain); proof != "" {
-		if s.Name = f.name(local, domain); s.Name != "" {
+		s.Name = f.name(local, domain)
+		if s.Name != "" {
 			s.Proof, s.Freemail = proof, strings.Contains(s.Name, "@") && f.sites().Of(domain)&sites.Mailbox != 0
 			return s
 		}

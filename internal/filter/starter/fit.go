@@ -124,7 +124,8 @@ func findCommonPieces(examples []Example) map[[4]byte]uint16 {
 		for at := range max(0, len(x.Text)-3) {
 			piece := [4]byte(x.Text[at:])
 			if have := senders[piece]; len(have) < leastSenders && !slices.Contains(have, x.Sender) {
-				if senders[piece] = append(have, x.Sender); len(have)+1 == leastSenders {
+				senders[piece] = append(have, x.Sender)
+				if len(have)+1 == leastSenders {
 					common[piece] = h.Hash(piece[:])[0]
 				}
 			}

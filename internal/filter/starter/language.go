@@ -119,7 +119,8 @@ func appendLanguages(file []byte, examples []Example) []byte {
 		if x.Language == "" {
 			continue
 		}
-		if texts[x.Language] = append(texts[x.Language], slices.Collect(hashWords(x.Text))); !x.Spam {
+		texts[x.Language] = append(texts[x.Language], slices.Collect(hashWords(x.Text)))
+		if !x.Spam {
 			good[x.Language]++
 		}
 	}

@@ -104,7 +104,8 @@ func (s *scanner) judge(from sender.Placing) {
 		return
 	}
 	f := Rules[0].Finding(nil)
-	if f.Score, f.Mild, f.Detail = second.Points, true, "its text reads like spam"; s.sum < clearSum {
+	f.Score, f.Mild, f.Detail = second.Points, true, "its text reads like spam"
+	if s.sum < clearSum {
 		f.Detail = "its text reads a little like spam"
 	}
 	if excuse != "" {

@@ -141,7 +141,8 @@ func Count(lines []Line, at Thresholds) Total {
 	top, most := -1, Grains(0)
 	for i := range lines {
 		l := &lines[i]
-		if l.applySetting(); l.Counted > most && !l.isGuess() {
+		l.applySetting()
+		if l.Counted > most && !l.isGuess() {
 			top, most = i, l.Counted
 		}
 	}
@@ -154,7 +155,8 @@ func Count(lines []Line, at Thresholds) Total {
 	if i := chooseModel(lines); i >= 0 {
 		uncapped += lines[i].Counted
 		lines[i].limitModel(score, at)
-		if score += lines[i].Counted; lines[i].Counted > most {
+		score += lines[i].Counted
+		if lines[i].Counted > most {
 			top = i
 		}
 	}
@@ -192,7 +194,8 @@ func sumRules(lines []Line, value func(Line) Grains, final bool) Grains {
 			if value(*l) > 0 {
 				surplus = max(0, value(*l)-sum[ContentRule])
 			}
-			if sum[ContentRule] += surplus; final {
+			sum[ContentRule] += surplus
+			if final {
 				l.count(surplus, Surplus)
 			}
 		}

@@ -56,7 +56,8 @@ func (l *look) apply(s *css.Style, k kind) {
 			l.color = css.Unknown
 		}
 	case table: // in a page without a doctype, tables inherit neither size nor colour
-		if l.sure &^= css.FontSize; l.color.VanishesOn(l.behind) {
+		l.sure &^= css.FontSize
+		if l.color.VanishesOn(l.behind) {
 			l.color = css.Unknown
 		}
 	case template:

@@ -87,7 +87,8 @@ func (p *Page) AddIndent() { p.indented = true }
 func (p *Page) AddText(text []byte) {
 	if p.afterBreak {
 		n := notBlank.Find(text)
-		if p.indented = p.indented || n > 0; n == len(text) {
+		p.indented = p.indented || n > 0
+		if n == len(text) {
 			return
 		}
 		p.endIndent()
@@ -117,12 +118,14 @@ func (p *Page) endIndent() {
 func (p *Page) AddTag(tag *Tag, keys []css.Key) {
 	p.endIndent()
 	p.inTemplate = p.inTemplate || tag.kind == template
-	if p.afterBreak = p.afterBreak || tag.isBreak; !p.holding {
+	p.afterBreak = p.afterBreak || tag.isBreak
+	if !p.holding {
 		p.passTag(tag, keys)
 		return
 	}
 	p.heldKeys = append(p.heldKeys, keys...)
-	if p.held = append(p.held, heldTag{*tag, int32(len(p.heldText)), int32(len(p.heldKeys))}); len(p.held) == p.mostTags {
+	p.held = append(p.held, heldTag{*tag, int32(len(p.heldText)), int32(len(p.heldKeys))})
+	if len(p.held) == p.mostTags {
 		p.Release()
 	}
 }
@@ -130,7 +133,8 @@ func (p *Page) AddTag(tag *Tag, keys []css.Key) {
 // SkipTag is AddTag after Stop, when it only matters whether the tag ends a word.
 func (p *Page) SkipTag(isBreak bool) {
 	p.endIndent()
-	if p.afterBreak = p.afterBreak || isBreak; isBreak && p.inLine {
+	p.afterBreak = p.afterBreak || isBreak
+	if isBreak && p.inLine {
 		p.passBreak()
 	}
 }
@@ -164,7 +168,8 @@ func (p *Page) passText(text []byte) {
 	sight := Shown
 	if !p.stopped {
 		l := p.findLook()
-		if sight = l.sight(); sight >= Faint && p.inLine && l.sure&^(css.Visibility|css.Opacity) == 0 && hasBlank(text) {
+		sight = l.sight()
+		if sight >= Faint && p.inLine && l.sure&^(css.Visibility|css.Opacity) == 0 && hasBlank(text) {
 			p.passBreak() // a white blank is as wide as a black one
 		}
 	}

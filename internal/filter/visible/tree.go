@@ -88,7 +88,8 @@ func (t *tree) start(tag *Tag, keys []css.Key) {
 		for depth > 0 && t.open[depth].kind <= k {
 			depth--
 		}
-		if misplaced = depth == 0; !misplaced {
+		misplaced = depth == 0
+		if !misplaced {
 			t.closeFrom(depth + 1)
 		}
 	case anchor:
@@ -97,7 +98,8 @@ func (t *tree) start(tag *Tag, keys []css.Key) {
 		t.closeKind(k, cell)
 		fallthrough
 	case block, paragraph, table, rule:
-		if t.closeKind(paragraph, block); k == rule {
+		t.closeKind(paragraph, block)
+		if k == rule {
 			return
 		}
 	}
@@ -105,7 +107,8 @@ func (t *tree) start(tag *Tag, keys []css.Key) {
 		t.closeFrom(mostOpen - 1)
 		t.open[mostOpen-2].Style.Doubted, t.resolved = css.All, min(t.resolved, mostOpen-2)
 	}
-	if t.push(tag, keys); misplaced {
+	t.push(tag, keys)
+	if misplaced {
 		t.open[len(t.open)-1].kind = other
 	}
 	if parent := &t.open[len(t.open)-2]; tag.name == summaryKey && parent.collapses > 0 && !parent.hasSummary {

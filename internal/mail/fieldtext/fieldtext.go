@@ -36,7 +36,8 @@ const MaxMessageID = 998
 // QUIRK: devices leave out the brackets, and Outlook folds inside an id.
 func TrimMessageID(value string) string {
 	value, _, _ = strings.Cut(value, ">")
-	if value = value[strings.LastIndexByte(value, '<')+1:]; strings.ContainsAny(value, " \t\r\n") {
+	value = value[strings.LastIndexByte(value, '<')+1:]
+	if strings.ContainsAny(value, " \t\r\n") {
 		return strings.Join(strings.Fields(value), "")
 	}
 	return value

@@ -33,7 +33,8 @@ type Domain struct {
 func NewDomain(domain string) Domain {
 	d := Domain{whole: domain, registered: dnsname.Domain(domain)}
 	label, ending, _ := strings.Cut(d.registered, ".")
-	if d.ending = ending; strings.Contains(ending, ".") {
+	d.ending = ending
+	if strings.Contains(ending, ".") {
 		_, public := publicsuffix.PublicSuffix(d.registered)
 		d.hosted = !public
 	}

@@ -62,7 +62,8 @@ func Unaccent(r rune) rune {
 func (f *Folder) Next(text []byte) (folded, rest []byte) {
 	if f.n == 0 {
 		n, odd := findPlain(text[:min(len(text), mostSearched)])
-		if f.pass(text[:n]); !odd && len(text) <= mostSearched {
+		f.pass(text[:n])
+		if !odd && len(text) <= mostSearched {
 			f.n = copy(f.held[:], text[n:])
 			return text[:n], nil
 		}
@@ -159,7 +160,8 @@ func (t *glyphTable) findLead(text []byte, end int) int {
 		size := 1
 		if c := text[at-1]; c >= utf8.RuneSelf {
 			var r rune
-			if r, size = utf8.DecodeLastRune(text[:at]); t.find(r).class != latin {
+			r, size = utf8.DecodeLastRune(text[:at])
+			if t.find(r).class != latin {
 				break
 			}
 		} else if !isLetter(c) {

@@ -98,7 +98,8 @@ func describe(r rune) (g glyph) {
 	case r >= 0x1F110 && (r-0x1F110)%32 < 26: // in four kinds of frames
 		return glyph{class: styled, ascii: byte('A' + (r-0x1F110)%32)}
 	case r >= 0x2100 && len(plain) == 1:
-		if g = (glyph{class: styled, ascii: plain[0]}); !isLetter(g.ascii) {
+		g = (glyph{class: styled, ascii: plain[0]})
+		if !isLetter(g.ascii) {
 			g.class = sign
 		} else if r>>8 == 0xFF {
 			g.class = wide
@@ -116,7 +117,8 @@ func describe(r rune) (g glyph) {
 	if unicode.Is(unicode.Cyrillic, r) {
 		g.cyrillic = uint16(r)
 	}
-	if g.ascii = byte(findPaired(readings, r)); g.ascii == 0 {
+	g.ascii = byte(findPaired(readings, r))
+	if g.ascii == 0 {
 		if spelt := Spell(r); len(spelt) == 1 && r != 'й' && r != 'Й' {
 			g.ascii = inCaseOf(r, spelt[0])
 		}

@@ -70,7 +70,8 @@ func (t *glyphTable) readWord(text []byte, start int) word {
 		}
 		switch c := text[at]; {
 		case c-'a' < 26:
-			if small++; has[latin] > 0 {
+			small++
+			if has[latin] > 0 {
 				inner |= 1 << last
 			}
 		case c-'A' < 26:
@@ -156,13 +157,15 @@ func (f *Folder) appendPassage(dst, text []byte) []byte {
 	for at := 0; at < len(text); {
 		g, size := t.decode(text[at:])
 		if g.class < latin {
-			if at += size; g.class == unspaced {
+			at += size
+			if g.class == unspaced {
 				c.words[unspacedWord]++
 			}
 			continue
 		}
 		w := t.readWord(text, at)
-		if c.words[w.kind]++; w.kind != latinWord && w.hasLatin && w.cyrillic {
+		c.words[w.kind]++
+		if w.kind != latinWord && w.hasLatin && w.cyrillic {
 			c.latinised++
 		}
 		words, at = append(words, w), int(w.end)

@@ -35,7 +35,8 @@ func measure(text string) int { return len(html.EscapeString(text)) + 4*strings.
 // shorten returns text as one line that measures at most size.
 func shorten(text string, size int) string {
 	for n := size; ; n -= n/16 + 1 {
-		if text = wire.OneLine(text, n); measure(text) <= size {
+		text = wire.OneLine(text, n)
+		if measure(text) <= size {
 			return text
 		}
 	}
@@ -85,7 +86,8 @@ func chooseFields(all []Field) []Field {
 func chooseLinks(all []Link) []Link {
 	seen := map[string]int{}
 	return choose(all, linksSize, func(l Link) (rank int, texts string) {
-		if seen[l.Host]++; l.Text == "" && seen[l.Host] > 1 {
+		seen[l.Host]++
+		if l.Text == "" && seen[l.Host] > 1 {
 			rank = len(all)
 		}
 		return rank + seen[l.Host], l.Text + l.Target + l.Host
@@ -96,7 +98,8 @@ func chooseLinks(all []Link) []Link {
 func chooseFiles(all []foundFile) (files []File) {
 	seen := map[string]int{}
 	for _, f := range choose(all, filesSize, func(f foundFile) (rank int, texts string) {
-		if seen[f.Type]++; f.member && seen[f.Type] > 1 {
+		seen[f.Type]++
+		if f.member && seen[f.Type] > 1 {
 			rank = len(all)
 		}
 		return rank + seen[f.Type], f.Name + f.Type

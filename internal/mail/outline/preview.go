@@ -65,13 +65,15 @@ func (v *preview) addRun(r visible.Run) {
 }
 
 func (v *preview) finish() (seen, hidden string) {
-	if seen = v.seen.String(); !v.hasParts {
+	seen = v.seen.String()
+	if !v.hasParts {
 		seen = v.margins.String()
 	}
 	if others := v.others.String(); !isMostlyIn(others, seen) {
 		v.hidden.add([]byte("\n\n" + others))
 	}
-	if hidden = v.hidden.String(); !strings.ContainsFunc(hidden, isOfWord) { // layouts hide dots and bars
+	hidden = v.hidden.String()
+	if !strings.ContainsFunc(hidden, isOfWord) { // layouts hide dots and bars
 		hidden = ""
 	}
 	return seen, hidden

@@ -30,7 +30,8 @@ var innerMark = byteset.Pair{First: byteset.Of("hHa"), Second: byteset.Of("tTH")
 // until f returns false. It decodes an address as far as needed to read it.
 func Inner(rest string, f func(string) bool) {
 	for i := 0; i < len(rest); {
-		if i += innerMark.FindInString(rest[i:]); i == len(rest) {
+		i += innerMark.FindInString(rest[i:])
+		if i == len(rest) {
 			return
 		}
 		if strings.HasPrefix(rest[i:], "aHR0c") { // "http" in base64
@@ -51,7 +52,8 @@ func Inner(rest string, f func(string) bool) {
 			value = value[:end]
 		}
 		before := rest[:i]
-		if i += len(value); strings.HasSuffix(before, "/v3/__") {
+		i += len(value)
+		if strings.HasSuffix(before, "/v3/__") {
 			value = proofpoint3(value)
 		} else if strings.HasSuffix(before, "/___") { // Check Point's ___TARGET___.TOKEN
 			if end := strings.LastIndex(value, "___."); end > colon {

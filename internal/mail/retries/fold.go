@@ -104,7 +104,8 @@ func Fold(all [][]Step, listed int, firstNames FirstNames) []Place {
 		if len(steps) == 0 {
 			continue
 		}
-		if order = append(order, i); steps[0].Arrival != 0 {
+		order = append(order, i)
+		if steps[0].Arrival != 0 {
 			arrivals[steps[0].Arrival] = i
 		} else if steps[0].Again {
 			again[steps[0].Content] = true

@@ -51,7 +51,8 @@ func (c *Checker) CheckHost(ctx context.Context, host string) []Report {
 	default:
 		r.Works, r.Problem, r.Publish = false, "no record matches our certificate", ZoneLine(base, chains[misfit][0].RawSubjectPublicKeyInfo)
 	}
-	if r.State = Wrong; !r.Works && authentic {
+	r.State = Wrong
+	if !r.Works && authentic {
 		r.Problem = "senders that use DANE deliver nothing here, as " + r.Problem
 	} else if !r.Works {
 		r.Works, r.Problem = true, r.Problem+" (our resolver does not confirm the record by DNSSEC; those of senders may)"

@@ -90,7 +90,8 @@ func isPGPMIME(body []byte, boundary string) bool {
 		if !found || !partHeader.Match(header) {
 			return false
 		}
-		if content = decodeBody(slices.Concat(bytes.TrimPrefix(header, crlf), crlf), content); content == nil {
+		content = decodeBody(slices.Concat(bytes.TrimPrefix(header, crlf), crlf), content)
+		if content == nil {
 			return false
 		}
 		contents = append(contents, bytes.TrimSpace(content))

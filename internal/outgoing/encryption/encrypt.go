@@ -85,7 +85,8 @@ type lineWriter []byte
 func (w *lineWriter) Write(p []byte) (int, error) {
 	for line := range bytes.Lines(p) {
 		text, ended := bytes.CutSuffix(line, []byte("\n"))
-		if *w = append(*w, text...); ended {
+		*w = append(*w, text...)
+		if ended {
 			*w = append(*w, crlf...)
 		}
 	}

@@ -233,7 +233,8 @@ func (c *Cache) fail(domain, id string, passing bool) trouble {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t, failed := c.trouble(domain)
-	if t.last = time.Now(); !failed {
+	t.last = time.Now()
+	if !failed {
 		t.since = t.last
 	}
 	t.id, t.passing = id, passing

@@ -109,7 +109,8 @@ func (r *reader) joinVirtualEntry(line string) (string, Cause) {
 func cutAliasComment(line string) string {
 	quoted := false
 	for i := range len(line) {
-		if quoted = quoted != (line[i] == '"'); line[i] == '#' && !quoted && (i == 0 || line[i-1] == ' ' || line[i-1] == '\t') {
+		quoted = quoted != (line[i] == '"')
+		if line[i] == '#' && !quoted && (i == 0 || line[i-1] == ' ' || line[i-1] == '\t') {
 			line = line[:i]
 			break
 		}

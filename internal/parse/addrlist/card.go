@@ -24,7 +24,8 @@ func (r *reader) readCard(line string) bool {
 	var entry person // of a directory
 	for r.isWithinLimits() {
 		property, ok := r.next()
-		if r.at = r.line; !ok || !isCard && property == "" || isCard && strings.EqualFold(Fold(property), "END:VCARD") {
+		r.at = r.line
+		if !ok || !isCard && property == "" || isCard && strings.EqualFold(Fold(property), "END:VCARD") {
 			break
 		}
 		if start := r.rest; r.isContinued() {

@@ -93,7 +93,8 @@ func (r *reader) describeColumns(t *table, heading []string, rows [][]string, gu
 	_, entries := countEntries(rows, t.width)
 	for i := range guessed {
 		if guessed[i] == "" {
-			if guessed[i] = Unused; r.List != "" && entries[i] == 0 && hasActions(cellAt(heading, i), rows, i) {
+			guessed[i] = Unused
+			if r.List != "" && entries[i] == 0 && hasActions(cellAt(heading, i), rows, i) {
 				guessed[i] = Action
 			}
 		}
@@ -114,7 +115,8 @@ func (r *reader) describeColumns(t *table, heading []string, rows [][]string, gu
 
 // showColumns puts the columns of the first table that has a row into the result.
 func (r *reader) showColumns(t *table) {
-	if r.Unsure = r.Unsure || t.unsure; !r.hasTable {
+	r.Unsure = r.Unsure || t.unsure
+	if !r.hasTable {
 		r.Columns, r.ColumnsAt, r.hasTable = t.shown, t.line, true
 	}
 }

@@ -22,7 +22,8 @@ func Find(text string) []string {
 	var all []string
 	seen := map[string]bool{}
 	for _, line := range textfile.Lines(text) {
-		if line = Fold(line); !strings.Contains(line, "@") {
+		line = Fold(line)
+		if !strings.Contains(line, "@") {
 			continue
 		}
 		line = beforeAddress.ReplaceAllString(afterAddress.ReplaceAllString(line, "$1 $2"), "$1 $2")

@@ -29,7 +29,8 @@ func Doubt(entry string) Note {
 	case t.kind == Domain && strings.HasSuffix(domain, "."+googleGroups):
 		n.Cause, n.Word = ListID, strings.TrimSuffix(domain, "."+googleGroups)+"@"+googleGroups
 	case t.kind == Address:
-		if n.Word = findLasting(local, domain); n.Word != "" {
+		n.Word = findLasting(local, domain)
+		if n.Word != "" {
 			n.Cause = OneTime
 		}
 	}

@@ -106,7 +106,8 @@ func (b *budget) spend(words int) bool {
 	if b == nil {
 		return true
 	}
-	if b.guesses += words; b.guesses > maxGuesses {
+	b.guesses += words
+	if b.guesses > maxGuesses {
 		b.err = ErrGuesses
 	}
 	return b.err == nil
@@ -130,7 +131,8 @@ func (r *reader) isWithinLimits() bool {
 			b.entries[e.Text] = struct{}{}
 		}
 	}
-	if b.counted = len(r.Taken); len(b.entries) > b.most {
+	b.counted = len(r.Taken)
+	if len(b.entries) > b.most {
 		b.err = ErrEntries
 	} else if b.counted+len(r.withheld) > maxTaken {
 		b.err = ErrTaken

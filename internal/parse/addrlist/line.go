@@ -150,7 +150,8 @@ func examine(line, list string) findings {
 
 // parseExact reads a line that is one entry as policy writes it, and that has nothing to correct.
 func parseExact(line string) (token, bool) {
-	if line = cutComment(line); line == "" {
+	line = cutComment(line)
+	if line == "" {
 		return token{}, false
 	}
 	if !strings.ContainsFunc(line, func(r rune) bool { return r == '#' || endsWord(r) }) && trimWord(line) == line {
@@ -192,7 +193,8 @@ func cellsOf(all []token) iter.Seq2[[]token, []token] {
 	return func(yield func(cell, next []token) bool) {
 		for len(all) > 0 {
 			cell := first(all)
-			if all = all[len(cell):]; !yield(cell, first(all)) {
+			all = all[len(cell):]
+			if !yield(cell, first(all)) {
 				return
 			}
 		}

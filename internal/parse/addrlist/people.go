@@ -128,7 +128,8 @@ var joinedProxies = regexp.MustCompile(`(?i)\+(smtp|sip|spo|x500|x400|eum):`)
 func (r *reader) addCell(p *person, cell string, role Role) {
 	add := func(text string, role Role) findings {
 		f := examine(text, r.List)
-		if p.notes = append(p.notes, f.notes...); role == Main {
+		p.notes = append(p.notes, f.notes...)
+		if role == Main {
 			p.main = append(p.main, f.entries...)
 		} else {
 			p.further = append(p.further, f.entries...)
@@ -211,7 +212,8 @@ func (r *reader) takePerson(line string, p person) {
 	for _, t := range p.further {
 		if t.entry != mailbox {
 			others, before = others+1, len(r.Taken)
-			if r.take(t); len(r.Taken) > before {
+			r.take(t)
+			if len(r.Taken) > before {
 				r.Taken[before].Of = mailbox
 			}
 		} else if r.For == Aliases {
@@ -257,7 +259,8 @@ var wideGap = regexp.MustCompile(`\s*[\t;,|]\s*|\s{2,}`)
 func (r *reader) readOrder(line string) bool {
 	cells := wideGap.Split(arrows.Replace(line), maxColumns)
 	if len(cells) == 1 {
-		if cells = strings.Fields(line); len(cells) != 2 || strings.HasSuffix(strings.ToLower(cells[1]), "aliases") { // "Mailbox aliases" is a title
+		cells = strings.Fields(line)
+		if len(cells) != 2 || strings.HasSuffix(strings.ToLower(cells[1]), "aliases") { // "Mailbox aliases" is a title
 			return false
 		}
 	}
@@ -300,7 +303,8 @@ func (r *reader) readPair(line string) {
 		pair, p.cause = r.joinVirtualEntry(line)
 	}
 	f := examine(arrows.Replace(pair), "")
-	if p.notes = f.notes; len(f.entries) > 2 && slices.Contains(roles, Unused) { // the person has chosen among them
+	p.notes = f.notes
+	if len(f.entries) > 2 && slices.Contains(roles, Unused) { // the person has chosen among them
 		p.cause = ""
 	}
 	isBroken := func(n Note) bool { return n.Cause.IsFault() && strings.Contains(n.Text, "@") }

@@ -195,7 +195,8 @@ func (r *reader) readAll() {
 				r.findTable(before)
 			}
 			taken := len(r.Taken)
-			if r.begun = true; r.table == nil || !r.readRow(cutRowComment(raw)) {
+			r.begun = true
+			if r.table == nil || !r.readRow(cutRowComment(raw)) {
 				r.readLine(line)
 			}
 			if (r.table == nil || !r.table.named) && saysFalse(line) {
@@ -224,7 +225,8 @@ func (r *Result) note(to *[]Note, line int, n Note) {
 	if r.Counts == nil {
 		r.Counts = map[Cause]int{}
 	}
-	if r.Counts[n.Cause]++; *kept >= MaxNotes && r.Counts[n.Cause] > fewNotes {
+	r.Counts[n.Cause]++
+	if *kept >= MaxNotes && r.Counts[n.Cause] > fewNotes {
 		r.More++
 		return
 	}
@@ -291,7 +293,8 @@ func (r *reader) take(t token) {
 // countOn reports whether an address begins with the number after that of the last, as in a list without blanks.
 func (r *reader) countOn(t token) bool {
 	last := r.number
-	if r.number = 0; t.kind == Address && '1' <= t.entry[0] && t.entry[0] <= '9' {
+	r.number = 0
+	if t.kind == Address && '1' <= t.entry[0] && t.entry[0] <= '9' {
 		if digits, _, _ := strings.Cut(t.entry, "."); len(digits) <= 4 {
 			r.number, _ = strconv.Atoi(digits)
 		}

@@ -64,7 +64,8 @@ func saysFalse(line string) bool {
 		return false
 	}
 	for cell := range strings.FieldsFuncSeq(line, func(r rune) bool { return strings.ContainsRune(separators, r) }) {
-		if cell = strings.ToLower(strings.Trim(cell, `" `)); slices.Contains(falseWords, cell) || cell == "disabled" || cell == "inactive" {
+		cell = strings.ToLower(strings.Trim(cell, `" `))
+		if slices.Contains(falseWords, cell) || cell == "disabled" || cell == "inactive" {
 			return true
 		}
 	}

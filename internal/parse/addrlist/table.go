@@ -113,7 +113,8 @@ func (r *reader) readHeading(raw, line string) bool {
 	if slices.ContainsFunc(words, func(t token) bool { return !t.isWord() && t.isLikely() }) || strings.Contains(line, "://") {
 		return false
 	}
-	if line = cutComment(line); !r.budget.spend(max(len(words), len(line)/wordSize)) {
+	line = cutComment(line)
+	if !r.budget.spend(max(len(words), len(line)/wordSize)) {
 		return true
 	}
 	known := hasKnownHeading(line) || r.table != nil && line == r.table.heading || r.For >= Mailboxes && r.readOrder(line)
@@ -122,7 +123,8 @@ func (r *reader) readHeading(raw, line string) bool {
 	if !known && !isSection && (inTable || !isTitle) || !r.begun && !known && !r.hasEntryAhead() {
 		return false
 	}
-	if r.titles++; isSection {
+	r.titles++
+	if isSection {
 		r.section = words[0].text
 	}
 	if known || isSection {
@@ -140,7 +142,8 @@ func (r *reader) readHeading(raw, line string) bool {
 			best.separator, best.width = separator, n
 		}
 	}
-	if r.table = nil; best.width > 1 {
+	r.table = nil
+	if best.width > 1 {
 		r.table = best
 		r.chooseColumns(splitCells(raw, best.separator), r.cursor)
 	}
@@ -167,8 +170,10 @@ func (r *reader) hasEntryAhead() bool {
 		if !ok {
 			break
 		}
-		if line = Fold(line[:min(len(line), textfile.MaxLine)]); !isSkipped(line) {
-			if n++; slices.ContainsFunc(splitWords(line), func(t token) bool { return !t.isWord() }) {
+		line = Fold(line[:min(len(line), textfile.MaxLine)])
+		if !isSkipped(line) {
+			n++
+			if slices.ContainsFunc(splitWords(line), func(t token) bool { return !t.isWord() }) {
 				r.entryAt = ahead.line
 				return true
 			}
@@ -306,7 +311,8 @@ func (r *reader) guessColumns(heading []string, rows [][]string) {
 				t.columns = append(t.columns, i)
 			}
 		}
-		if t.named = slices.ContainsFunc(t.columns, func(i int) bool { return entries[i] > 0 }); t.named {
+		t.named = slices.ContainsFunc(t.columns, func(i int) bool { return entries[i] > 0 })
+		if t.named {
 			if rank == len(headings)-1 { // "Address" is also the street, and "IP" may be a condition
 				t.columns = slices.DeleteFunc(t.columns, func(i int) bool { return entries[i] == 0 })
 				t.named = len(t.columns) == 1
@@ -364,7 +370,8 @@ func (r *reader) findTable(c cursor) {
 		case separator != '\t' && names == 0 && filled > 1:
 			if separator != ' ' || slices.Max(addresses) > 0 {
 				t.columns = []int{0}
-				if r.describeColumns(t, nil, rows, slices.Repeat([]Role{Main}, t.width)); t.chosen {
+				r.describeColumns(t, nil, rows, slices.Repeat([]Role{Main}, t.width))
+				if t.chosen {
 					r.table = t
 					return
 				}

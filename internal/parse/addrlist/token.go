@@ -180,7 +180,8 @@ func appendWord(all []token, word string, at token) []token {
 		parts = strings.Split(word, "/")
 	}
 	for _, part := range parts {
-		if at.text = trimWord(part); at.text != "" {
+		at.text = trimWord(part)
+		if at.text != "" {
 			all = append(all, classify(at))
 		}
 	}

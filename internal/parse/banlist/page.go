@@ -48,7 +48,8 @@ func HostOfPage(entry string) (host string, isPage bool) {
 // NamePage returns the entry for the page of a link, or "" if the link has only a host. rest follows the host. Links in mail
 // are compared in this form too, so a change to it changes what stored entries ban.
 func NamePage(host, rest string) string {
-	if rest = reducePage(rest); host == "docs.google.com" {
+	rest = reducePage(rest)
+	if host == "docs.google.com" {
 		rest = reduceDocument(rest)
 	}
 	rest = trimPage(rest)
@@ -92,7 +93,8 @@ func reducePage(rest string) string {
 		if field == "" || !isWanted && !mayBeID(field) {
 			continue
 		}
-		if field = unescapeLower(field); strings.HasPrefix(field, "id=") {
+		field = unescapeLower(field)
+		if strings.HasPrefix(field, "id=") {
 			page = appendPlainly(append(page[:pathSize], '?'), field)
 			break
 		}
@@ -192,7 +194,8 @@ func lowerASCII(part string) string {
 func appendPlainly(page []byte, part string) []byte {
 	for len(page) <= pageSize {
 		n := escaped.FindInString(part)
-		if page = append(page, part[:min(n, pageSize)]...); n == len(part) {
+		page = append(page, part[:min(n, pageSize)]...)
+		if n == len(part) {
 			break
 		}
 		page, part = hex.AppendEncode(append(page, '%'), []byte{part[n]}), part[n+1:]

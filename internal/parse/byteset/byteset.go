@@ -92,7 +92,8 @@ func findPortably(s *Set, b []byte) int {
 }
 
 func findUpToPortably(s *Set, b []byte, c byte) (first, end int) {
-	if end = bytes.IndexByte(b, c); end < 0 {
+	end = bytes.IndexByte(b, c)
+	if end < 0 {
 		end = len(b)
 	}
 	return findPortably(s, b[:end]), end

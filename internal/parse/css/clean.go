@@ -97,7 +97,8 @@ func hexValue(c byte) int {
 	if isDigit(c) {
 		return int(c - '0')
 	}
-	if c |= 0x20; c >= 'a' && c <= 'f' {
+	c |= 0x20
+	if c >= 'a' && c <= 'f' {
 		return int(c-'a') + 10
 	}
 	return -1
@@ -128,7 +129,8 @@ func cutWord(b []byte) (word, rest []byte) {
 func lower(space, b []byte) []byte {
 	space = space[:min(len(space), len(b))]
 	for i := range space {
-		if space[i] = b[i]; b[i]-'A' <= 'Z'-'A' {
+		space[i] = b[i]
+		if b[i]-'A' <= 'Z'-'A' {
 			space[i] |= 0x20
 		}
 	}

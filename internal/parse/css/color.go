@@ -84,7 +84,8 @@ func parseHex(digits []byte) (c Color) {
 		if v < 0 {
 			return Unknown
 		}
-		if c = c<<4 | Color(v); len(digits) <= 4 {
+		c = c<<4 | Color(v)
+		if len(digits) <= 4 {
 			c = c<<4 | Color(v)
 		}
 	}
@@ -106,14 +107,16 @@ func parseFunction(value []byte) Color {
 	rest = rest[1:]
 	shares, whole := [4]float64{3: 1}, [4]float64{255, 255, 255, 1}
 	for i := 0; i < 3 || string(trim(rest)) != ")"; i++ {
-		if rest = trim(rest); i > 0 && hasPrefix(rest, ",") || i == 3 && hasPrefix(rest, "/") {
+		rest = trim(rest)
+		if i > 0 && hasPrefix(rest, ",") || i == 3 && hasPrefix(rest, "/") {
 			rest = trim(rest[1:])
 		}
 		n, unit, ok := cutNumber(rest)
 		if !ok || i == len(shares) {
 			return Unknown
 		}
-		if rest = unit; hasPrefix(unit, "%") {
+		rest = unit
+		if hasPrefix(unit, "%") {
 			rest, whole[i] = unit[1:], 100
 		}
 		shares[i] = min(max(n/whole[i], 0), 1)

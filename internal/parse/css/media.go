@@ -25,7 +25,8 @@ func ParseMedia(list []byte) Reach {
 	for list, more := lower(space[:], list), true; more; {
 		var query []byte
 		query, list, more = bytes.Cut(list, []byte(","))
-		if query = trim(query); hasPrefix(query, "not") || len(query) == 0 && (more || reach != NoScreen) {
+		query = trim(query)
+		if hasPrefix(query, "not") || len(query) == 0 && (more || reach != NoScreen) {
 			return SomeScreens
 		}
 		all := AllScreens
@@ -34,7 +35,8 @@ func ParseMedia(list []byte) Reach {
 			condition, query, _ = bytes.Cut(query, []byte(" and "))
 			all = max(all, parseCondition(trim(condition)))
 		}
-		if reach = min(reach, all); len(trim(list)) == 0 {
+		reach = min(reach, all)
+		if len(trim(list)) == 0 {
 			break
 		}
 	}

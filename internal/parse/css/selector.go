@@ -143,7 +143,8 @@ func (s *selector) add(k Key) {
 		s.forget()
 	}
 	s.keys[s.size] = k
-	if s.size++; k <= child {
+	s.size++
+	if k <= child {
 		s.compound = s.size
 	}
 }
@@ -195,14 +196,16 @@ func (s *selector) readCondition(b []byte) (n int) {
 	case c == '.' || c == '#':
 		s.add(NewKey(c, b[1:n]))
 		s.unsure = s.unsure || n == 1 || isDigit(b[1])
-		if s.specificity += 1 << 4; c == '#' {
+		s.specificity += 1 << 4
+		if c == '#' {
 			s.specificity += 1 << 8
 		}
 	case inName[c] != 0:
 		s.add(NewKey(0, b[:n]))
 		s.specificity++
 	case c == '[', c == '(':
-		if n = bytes.IndexAny(b, "])") + 1; n == 0 {
+		n = bytes.IndexAny(b, "])") + 1
+		if n == 0 {
 			n = len(b)
 		}
 		if c != '[' || b[n-1] != ']' || !s.readAttribute(b[1:n-1]) {
@@ -229,7 +232,8 @@ func findClosing(b []byte) int {
 		if c == '(' {
 			depth++
 		} else if c == ')' {
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return i
 			}
 		}
@@ -245,7 +249,8 @@ func (s *selector) readNegation(list []byte) {
 	}
 	for item := range bytes.SplitSeq(list, []byte(",")) {
 		var one selector
-		if item = trim(item); len(item) > 0 && one.readCondition(item) == len(item) && one.size == 1 && !one.unsure && int(s.negated) < len(s.without) {
+		item = trim(item)
+		if len(item) > 0 && one.readCondition(item) == len(item) && one.size == 1 && !one.unsure && int(s.negated) < len(s.without) {
 			s.without[s.negated] = negation{one.keys[0], s.compound}
 			s.negated++
 		}

@@ -193,7 +193,8 @@ func (s *Sheet) Cascade(style *Style, path *Path, depth int, own *Style, inHidde
 	if s.incomplete || s.steps > mostSteps {
 		unsure = All
 	}
-	if style.Doubted |= unsure | s.anywhere; style.motion.stays && style.Hiding != 0 {
+	style.Doubted |= unsure | s.anywhere
+	if style.motion.stays && style.Hiding != 0 {
 		s.fadeIn(style)
 	}
 }
@@ -215,17 +216,20 @@ func (s *Sheet) findRules(at uint16, path *Path, depth int) (unsure Properties) 
 	has := path.levels[depth].bits
 	for ; at != 0 && s.steps <= mostSteps; at = s.rules[at-1].next {
 		r := &s.rules[at-1]
-		if s.steps++; r.needs[0]&^has[0]|r.needs[1]&^has[1] != 0 {
+		s.steps++
+		if r.needs[0]&^has[0]|r.needs[1]&^has[1] != 0 {
 			continue
 		}
 		switch s.otherCase = false; {
 		case !s.match(&r.selector, r.keys[:r.size], path, depth):
 		case r.unsure:
-			if unsure |= r.style.findShown() &^ Suspected; r.mayHide() && r.attributes&^path.levels[depth].attributes == 0 {
+			unsure |= r.style.findShown() &^ Suspected
+			if r.mayHide() && r.attributes&^path.levels[depth].attributes == 0 {
 				unsure |= Suspected
 			}
 		default:
-			if s.found = append(s.found, uint32(r.specificity)<<16|uint32(at-1)); s.otherCase {
+			s.found = append(s.found, uint32(r.specificity)<<16|uint32(at-1))
+			if s.otherCase {
 				unsure |= r.style.Set
 			}
 		}

@@ -93,7 +93,8 @@ func (s *Style) DeclareAll(list []byte) {
 
 // Declare adds one declaration.
 func (s *Style) Declare(name, value []byte) {
-	if name = trim(name); len(name) == 0 {
+	name = trim(name)
+	if len(name) == 0 {
 		return
 	}
 	for _, p := range propertiesByShape[hashShape(name)] {
@@ -113,7 +114,8 @@ func (s *Style) declare(p Properties, value []byte) {
 		value, important = value[:at], All
 	}
 	next := Style{Set: p, important: important}
-	if value = trim(value); len(value) == 0 {
+	value = trim(value)
+	if len(value) == 0 {
 		return
 	}
 	if p >= animation {
@@ -217,7 +219,8 @@ func (s *Style) readValue(p Properties, v []byte) (hides, known bool) {
 		s.Color = parseColor(v)
 		return false, true
 	case Background, Background | Picture:
-		if s.Behind = parseColor(v); string(v) == "none" {
+		s.Behind = parseColor(v)
+		if string(v) == "none" {
 			s.Behind = Transparent
 		}
 		return s.Behind != Unknown, true

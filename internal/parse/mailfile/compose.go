@@ -137,7 +137,8 @@ func (c *composer) composeTexts(m *object) (parts [][]byte, err error) {
 	if packed := m.streams[streamName(propRTF, typeBinary)]; html == "" && len(packed) > 0 {
 		var rtf []byte
 		whole, _ := lzfu.Expand(packed, func(b []byte) {
-			if c.expanded += len(b); c.expanded <= c.limit {
+			c.expanded += len(b)
+			if c.expanded <= c.limit {
 				rtf = append(rtf, b...)
 			}
 		})

@@ -70,7 +70,8 @@ func (r *Reader) noteSkipped(path string) {
 	for _, what := range slices.Sorted(maps.Keys(r.skipped)) {
 		kinds = append(kinds, fmt.Sprintf("%d × %s", r.skipped[what], string(what)))
 	}
-	if clear(r.skipped); len(kinds) > 0 && r.Note != nil {
+	clear(r.skipped)
+	if len(kinds) > 0 && r.Note != nil {
 		r.Note(path + ": skipped what is not a message: " + strings.Join(kinds, ", "))
 	}
 }

@@ -98,7 +98,8 @@ type directoryGuard struct {
 
 func (g *directoryGuard) ReadAt(p []byte, at int64) (int, error) {
 	if !g.off && len(p) > 4 { // the links between sectors are read singly
-		if g.left -= len(p); g.left < 0 {
+		g.left -= len(p)
+		if g.left < 0 {
 			return 0, errEntries
 		}
 	}
@@ -115,7 +116,8 @@ func parseCompound(file []byte) (root *object, err error) {
 	const entrySize, headerAndTables = 128, 16 << 10
 	guard := &directoryGuard{Reader: bytes.NewReader(file), left: maxEntries*entrySize + headerAndTables}
 	doc, err := mscfb.New(guard)
-	if guard.off = true; guard.left < 0 {
+	guard.off = true
+	if guard.left < 0 {
 		return nil, errEntries
 	} else if err != nil {
 		return nil, errDamaged
@@ -126,7 +128,8 @@ func parseCompound(file []byte) (root *object, err error) {
 		if f.FileInfo().IsDir() {
 			continue
 		}
-		if left -= f.Size; left < 0 {
+		left -= f.Size
+		if left < 0 {
 			return nil, errDamaged
 		}
 		if len(f.Path) > 2*maxEmbedded+2 {
@@ -210,7 +213,8 @@ func (o *object) date() string {
 func decode(b []byte, from encoding.Encoding) string {
 	if from == nil || from == unicode.UTF8 {
 		// QUIRK: Outlook names the code page in which a message came, but keeps its strings in that of Windows.
-		if from = charmap.Windows1252; utf8.Valid(b) {
+		from = charmap.Windows1252
+		if utf8.Valid(b) {
 			from = encoding.Nop
 		}
 	}

@@ -83,7 +83,8 @@ func (r *Reader) unpack(s source, packing string) (err error) {
 	var in io.Reader
 	window := uint64(maxWindow)
 	if packing == "xz" || packing == "zstd" {
-		if r.budget.windows++; r.budget.windows > 1 {
+		r.budget.windows++
+		if r.budget.windows > 1 {
 			window = maxInnerWindow
 		}
 		defer func() { r.budget.windows-- }()

@@ -39,11 +39,13 @@ func readRTF(b []byte) (content string, isHTML bool) {
 		c := b[0]
 		switch b = b[1:]; c {
 		case '{':
-			if depth++; depth <= maxGroups {
+			depth++
+			if depth <= maxGroups {
 				outer = append(outer, r.rtfGroup)
 			}
 		case '}':
-			if depth = max(0, depth-1); depth < len(outer) {
+			depth = max(0, depth-1)
+			if depth < len(outer) {
 				r.rtfGroup, outer = outer[depth], outer[:depth]
 			}
 		case '\\':

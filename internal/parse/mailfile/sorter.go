@@ -275,7 +275,8 @@ func (s *Sorter) readEntry(in place, e fs.DirEntry, real string) {
 		}
 	case e.Type().IsRegular() && !ownFile.MatchString(name) && s.admit(at):
 		info, err := e.Info()
-		if s.at = at; err == nil && !s.skipUnchanged(info) {
+		s.at = at
+		if err == nil && !s.skipUnchanged(info) {
 			err = s.reader.readFile(at.path)
 		}
 		if !errors.Is(err, fs.ErrNotExist) { // else its owner has just moved it

@@ -114,14 +114,16 @@ func (l *ledger) addProblem(name string, err error) {
 
 func addRemark(list *[]Remark, name, what string) {
 	find := func() int { return slices.IndexFunc(*list, func(r Remark) bool { return r.What == what }) }
-	if what = strings.Map(showRune, cutText(what)); find() < 0 && len(*list) >= mostRemarks {
+	what = strings.Map(showRune, cutText(what))
+	if find() < 0 && len(*list) >= mostRemarks {
 		what = "other reasons"
 	}
 	if find() < 0 {
 		*list = append(*list, Remark{What: what})
 	}
 	r := &(*list)[find()]
-	if r.Count++; len(r.Files) < mostFiles {
+	r.Count++
+	if len(r.Files) < mostFiles {
 		r.Files = append(r.Files, strings.Map(showRune, cutText(name)))
 	}
 }

@@ -190,13 +190,15 @@ func (r *Reader) readMessage(in *bufio.Reader, mbox bool) (more bool, err error)
 			line, blank = unquote(line), isBlank(line)
 		}
 		start = err == nil
-		if large = large || len(r.content)+len(line) > r.Limit+1; large {
+		large = large || len(r.content)+len(line) > r.Limit+1
+		if large {
 			if !mbox {
 				break
 			}
 			continue
 		}
-		if r.content = append(r.content, line...); start {
+		r.content = append(r.content, line...)
+		if start {
 			end := findEnding(r.content)
 			if ending == "" {
 				ending = end
@@ -257,7 +259,8 @@ func isSeparatorNext(in *bufio.Reader, afterBlank bool) bool {
 	}
 	n := 0
 	for line := range bytes.Lines(rest) {
-		if n++; isBlank(line) {
+		n++
+		if isBlank(line) {
 			break
 		}
 		if isMailField(fieldName(line)) || n == headerLines && fieldName(rest) != nil {

@@ -115,7 +115,8 @@ type member struct {
 func (m *member) Read(p []byte) (n int, _ error) {
 	if m.err == nil {
 		n, m.err = m.content.Read(p)
-		if m.sum.Write(p[:n]); m.err == io.EOF {
+		m.sum.Write(p[:n])
+		if m.err == io.EOF {
 			m.err = m.finish()
 		}
 	}

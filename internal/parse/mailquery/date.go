@@ -151,7 +151,8 @@ func findDates(text string, now time.Time) (all []date) {
 		isInWord := unicode.Is(unicode.Latin, last) || unicode.IsDigit(last) ||
 			strings.ContainsRune(".-/:@_+=", last) && isDigit(byteAt(text, i-2)) ||
 			strings.ContainsRune(".-/@_+=", last) && isAlnum(byteAt(text, i-2))
-		if last = r; i < end || isInWord || !unicode.IsLetter(r) && !unicode.IsDigit(r) {
+		last = r
+		if i < end || isInWord || !unicode.IsLetter(r) && !unicode.IsDigit(r) {
 			continue
 		}
 		rest := text[i:min(i+longestDate, len(text))]
@@ -254,7 +255,8 @@ func (d day) begin(now time.Time) (time.Time, bool) {
 	year := number(d.year)
 	switch len(d.year) {
 	case 0:
-		if year = now.Year(); time.Date(year, time.Month(d.month), d.day, 0, 0, 0, 0, now.Location()).After(now) {
+		year = now.Year()
+		if time.Date(year, time.Month(d.month), d.day, 0, 0, 0, 0, now.Location()).After(now) {
 			year--
 		}
 	case 2:

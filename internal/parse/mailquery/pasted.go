@@ -49,7 +49,8 @@ type subjectForm struct {
 // ReadSubject returns a text as a Subject, or nil if it is empty.
 func ReadSubject(text string) *Subject {
 	isLine := !strings.Contains(strings.TrimSpace(text), "\n") && utf8.RuneCountInString(text) <= maxSubject // else rather a bounce
-	if text = wire.OneLine(text, maxSubject); text == "" {
+	text = wire.OneLine(text, maxSubject)
+	if text == "" {
 		return nil
 	}
 	s := &Subject{Text: text, Labelled: isLine && subjectLabel.MatchString(text)}
@@ -78,7 +79,8 @@ func (s *Subject) addForm(text string, f subjectForm) {
 func (s *Subject) addUnmarked(text string) {
 	for range maxMarks {
 		var word string
-		if word, text, _ = strings.Cut(text, " "); text == "" || strings.Contains(word, "@") {
+		word, text, _ = strings.Cut(text, " ")
+		if text == "" || strings.Contains(word, "@") {
 			return
 		}
 		first, _ := utf8.DecodeRuneInString(word)

@@ -63,13 +63,15 @@ func Read(text string, now time.Time) Text {
 	folded := strings.TrimSpace(fold(text))
 	plain := strings.TrimSpace(decode(folded))
 	t.IDs = findIDs(folded, plain)
-	if plain = replaceNumerals(plain); isTyped(plain) {
+	plain = replaceNumerals(plain)
+	if isTyped(plain) {
 		t.readLine(plain, now)
 	} else {
 		t.readBounce(plain, now)
 	}
 	if len(t.IDs)+len(t.Addresses)+len(t.Times) == 0 { // subjects have full-width forms, and may be all punctuation
-		if t.Words = splitWords(text); t.Words == nil {
+		t.Words = splitWords(text)
+		if t.Words == nil {
 			t.Words = strings.Fields(text)
 		}
 	}
@@ -148,7 +150,8 @@ func isUnspacedSentence(word string) bool {
 
 func splitWords(text string) (words []string) {
 	for word := range strings.FieldsSeq(text) {
-		if word = strings.Trim(word, "?!？！*<>()[]\"',;„“”«»「」、。"); word != "" {
+		word = strings.Trim(word, "?!？！*<>()[]\"',;„“”«»「」、。")
+		if word != "" {
 			words = append(words, word)
 		}
 	}
@@ -240,11 +243,13 @@ func (t *Text) readBounce(text string, now time.Time) {
 		for _, m := range form.FindAllStringSubmatch(text, -1) {
 			add(m[1])
 		}
-		if t.Failed = len(t.Addresses); t.Failed > 0 {
+		t.Failed = len(t.Addresses)
+		if t.Failed > 0 {
 			break
 		}
 	}
-	if add(text); t.Addresses == nil && daemons != nil {
+	add(text)
+	if t.Addresses == nil && daemons != nil {
 		t.Addresses = daemons[:1]
 	}
 	text = text[:min(len(text), maxDated)]

@@ -28,7 +28,8 @@ func ReadScore(text string) (score float64, ok bool) {
 // score that meet them all; nil: there is no bound. Scores count in thousandths. "=" means one that lists show as this.
 func CutScores(text string) (rest string, least, most *float64) {
 	bound := func(old *float64, score float64, tighter func(a, b float64) float64) *float64 {
-		if score = math.Round(score*1000) / 1000; old != nil {
+		score = math.Round(score*1000) / 1000
+		if old != nil {
 			score = tighter(score, *old)
 		}
 		return &score

@@ -91,7 +91,8 @@ func cutLastWord(text string) (rest, word string) {
 	for range 2 {
 		text = strings.TrimRight(text, " ")
 		start := strings.LastIndexByte(text, ' ') + 1
-		if text, word = strings.TrimRight(text[:start], " "), bare(text[start:]); !articles[word] || text == "" {
+		text, word = strings.TrimRight(text[:start], " "), bare(text[start:])
+		if !articles[word] || text == "" {
 			break
 		}
 	}

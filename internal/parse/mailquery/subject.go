@@ -22,7 +22,8 @@ var replyPrefixes = regexp.MustCompile(`(?i)^([\s"'\p{Pi}\p{Pf}„‚「『]*` +
 func Words(text string) string {
 	var words []string
 	for word := range strings.FieldsSeq(replyPrefixes.ReplaceAllString(textfile.Clean(text), "")) {
-		if word = strings.TrimFunc(word, isQuote); word != "" {
+		word = strings.TrimFunc(word, isQuote)
+		if word != "" {
 			words = append(words, word)
 		}
 	}

@@ -61,7 +61,8 @@ type finder func(host, rest string) (target string, leads bool)
 // findTarget is the finder that believes only the services themselves.
 func findTarget(host, rest string) (target string, leads bool) {
 	target = redirect.FindTarget(host, rest)
-	if leads = target != ""; !leads {
+	leads = target != ""
+	if !leads {
 		target, _ = guessTarget(redirect.FoldGoogle(host), rest)
 	}
 	return webScheme.ReplaceAllString(target, "https://"), leads
@@ -78,7 +79,8 @@ func read(line string, find finder) (Link, error) {
 func unwrap(text string, find finder, layers int) (l Link, err error) {
 	name, rest, _ := banlist.SplitLink(text) // NormalLink has its error
 	l.Host, err = banlist.NormalLink(text)
-	if l.Page = banlist.NamePage(name, rest); l.Host == "" && l.Page == "" {
+	l.Page = banlist.NamePage(name, rest)
+	if l.Host == "" && l.Page == "" {
 		return Link{}, err
 	}
 	target, leads := find(name, rest)

@@ -20,7 +20,8 @@ func JoinWrapped(list string) string {
 	var out strings.Builder
 	first, last := "", "" // lines of the present link
 	for _, line := range textfile.Lines(list) {
-		if line = strings.TrimSpace(line); !continues(first, last, line) {
+		line = strings.TrimSpace(line)
+		if !continues(first, last, line) {
 			first = line
 			out.WriteByte('\n')
 		}

@@ -88,7 +88,8 @@ func (d *decoder) decode(data []byte, hasFilter func(string) bool, limit int) []
 		} else {
 			d.inflater, err = zlib.NewReader(from)
 		}
-		if from = d.inflater; err != nil {
+		from = d.inflater
+		if err != nil {
 			return nil
 		}
 	}
@@ -207,11 +208,13 @@ func (r *reader) addString(b []byte) {
 		letter, known := r.letters[c]
 		if !known {
 			c = newCode(b[:1])
-			if letter, known = r.letters[c]; !known {
+			letter, known = r.letters[c]
+			if !known {
 				letter = rune(b[0])
 			}
 		}
-		if b = b[c.octets:]; letter != 0 {
+		b = b[c.octets:]
+		if letter != 0 {
 			r.text = utf8.AppendRune(r.text, letter)
 		}
 	}
@@ -260,7 +263,8 @@ func cutString(b []byte) (t token, rest []byte) {
 		case c == '(':
 			depth++
 		case c == ')':
-			if depth--; depth < 0 {
+			depth--
+			if depth < 0 {
 				return t, b[i+1:]
 			}
 		case c == '\\' && i+1 < len(b) && b[i+1]-'0' < 8:

@@ -195,7 +195,8 @@ func Lines(text string) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
 		n := 0
 		for line := range strings.Lines(Unify(text)) {
-			if n++; !yield(n, strings.TrimSuffix(line, "\n")) {
+			n++
+			if !yield(n, strings.TrimSuffix(line, "\n")) {
 				return
 			}
 		}

@@ -70,21 +70,26 @@ func (h *history) addDelivery(a attempt, server *history, now time.Time) {
 	if m, hasFailed := h.marks[a.key]; hasFailed && !h.hasLeft(a.key) {
 		h.noteRecovery(m.symptom)
 	}
-	if delete(h.marks, a.key); !a.Outgoing {
+	delete(h.marks, a.key)
+	if !a.Outgoing {
 		h.noteRecent(a.key)
 	}
-	if h.noteDelivered(now); a.isRepeat {
+	h.noteDelivered(now)
+	if a.isRepeat {
 		return
 	}
 	h.rhythm.add(now)
-	if h.repeats = min(h.repeats+1, 3*several); !a.isKnown {
+	h.repeats = min(h.repeats+1, 3*several)
+	if !a.isKnown {
 		h.repeats = max(h.repeats-several, 0)
 	}
 	h.hasMore = h.hasMore && !h.knowsMailboxes()
-	if h.deliveries++; h.deliveries == usualAmong {
+	h.deliveries++
+	if h.deliveries == usualAmong {
 		h.deliveries /= 2
 		for of := range h.harmless {
-			if h.harmless[of] /= 2; h.harmless[of] == 0 {
+			h.harmless[of] /= 2
+			if h.harmless[of] == 0 {
 				delete(h.harmless, of)
 			}
 		}
@@ -119,7 +124,8 @@ func (h *history) addFailure(a attempt, now time.Time) {
 	case s != nil && a.isRepeat:
 		s.Last = now
 	case s != nil:
-		if s.addFailure(a, now); of.isHigh() || !failsAlone {
+		s.addFailure(a, now)
+		if of.isHigh() || !failsAlone {
 			s.Excess = min(s.Excess+1, mostNeeded)
 		}
 	case len(h.streaks) < mostSymptoms:

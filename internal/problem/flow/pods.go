@@ -49,7 +49,8 @@ func (w *Watch) Answer(call []byte) []byte {
 				s.Keys = h.listFailed(s.symptom)
 			}
 		}
-		if answers[i] = a.Delivered; q.Streaks {
+		answers[i] = a.Delivered
+		if q.Streaks {
 			answers[i] = a
 		}
 	}

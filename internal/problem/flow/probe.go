@@ -98,7 +98,8 @@ func (w *Watch) listFailing(now time.Time) map[streakID]map[place]streak {
 				continue
 			}
 			lasting, id := *s, streakID{at.server(), s.symptom}
-			if lasting.Last = now; w.isInOutage(at, s) || w.judge(at, lasting) != healthy {
+			lasting.Last = now
+			if w.isInOutage(at, s) || w.judge(at, lasting) != healthy {
 				if failing[id] == nil {
 					failing[id] = map[place]streak{}
 				}

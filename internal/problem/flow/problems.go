@@ -61,7 +61,8 @@ func (w *Watch) findTroubles(areScansStopped bool, isCut map[string]bool, routes
 		}
 	}
 	for at, p := range w.inherited {
-		if routes.once.Do(routes.walk); !at.Outgoing && at.Server != "" {
+		routes.once.Do(routes.walk)
+		if !at.Outgoing && at.Server != "" {
 			p.Reach = routes.findReach(routes.byAddress[at.Server])
 			p.Reach.Staff = "Your mail server does not accept mail"
 		}
@@ -149,7 +150,8 @@ func (r *Routes) describeDirection(all []problem.Problem, found map[place]streak
 		worst := found[slices.MaxFunc(places, func(a, b place) int { return cmp.Compare(found[a].grade(), found[b].grade()) })]
 		isGeneral := whole.IsOutage && whole.grade() >= worst.grade() && (whole.Stage == inSluice) == (cause == site)
 		if !isGeneral {
-			if places = slices.DeleteFunc(places, func(at place) bool { return found[at].grade() < max(worst.grade(), partial) }); len(places) == 0 {
+			places = slices.DeleteFunc(places, func(at place) bool { return found[at].grade() < max(worst.grade(), partial) })
+			if len(places) == 0 {
 				continue
 			}
 		}
@@ -213,12 +215,14 @@ func (r *Routes) setReach(p *problem.Problem, places []place, isWhole bool) {
 	slices.Sort(tenants)
 	slices.Sort(routes)
 	staff, isPartial := p.Reach.Staff, p.IsPartial()
-	if tenants = slices.Compact(tenants); len(tenants) > mostNames || tenants[0] == "" || isWhole && len(tenants) > 1 {
+	tenants = slices.Compact(tenants)
+	if len(tenants) > mostNames || tenants[0] == "" || isWhole && len(tenants) > 1 {
 		p.Reach = r.findReach(slices.Compact(routes))
 	} else {
 		p.Reach = &problem.Reach{Tenants: len(tenants), Of: r.policy.CountTenants(), Names: tenants}
 	}
-	if p.Reach.Staff, p.Reach.Partial = staff, isPartial; len(tenants) > 1 && !isWhole { // the reply may be about another's mail
+	p.Reach.Staff, p.Reach.Partial = staff, isPartial
+	if len(tenants) > 1 && !isWhole { // the reply may be about another's mail
 		p.Reach.Staff, _, _ = strings.Cut(staff, ": ")
 	}
 }

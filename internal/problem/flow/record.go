@@ -17,7 +17,8 @@ func (w *Watch) Record(r *stream.Record, p *policy.Snapshot) {
 		to := &r.Recipients[i]
 		a, ok := readAttempt(r, to, p, w.seed, w.HasDNS)
 		verdict := cmp.Or(to.Verdict, r.Verdict)
-		if a.isRepeat = slices.Contains(counted, verdict); !ok || a.Outgoing && (a.isRepeat || verdict != r.Verdict) {
+		a.isRepeat = slices.Contains(counted, verdict)
+		if !ok || a.Outgoing && (a.isRepeat || verdict != r.Verdict) {
 			continue
 		}
 		if !a.isRepeat {
@@ -33,7 +34,8 @@ func (w *Watch) Record(r *stream.Record, p *policy.Snapshot) {
 
 func (w *Watch) recordDelivery(a attempt, now time.Time) {
 	w.deferred.Remove(a.message)
-	if w.rememberMailbox(anyMailbox, now); !a.Outgoing {
+	w.rememberMailbox(anyMailbox, now)
+	if !a.Outgoing {
 		w.rememberMailbox(nameDomain(a.Domain), now)
 		a.isKnown = w.rememberMailbox(a.name, now)
 	}
@@ -67,7 +69,8 @@ func (w *Watch) recordFailure(a attempt, r *stream.Record, p *policy.Snapshot) (
 	now := r.Time
 	a.isKnown = !a.Outgoing && a.isReply() && w.hasTakenMail(a.name, now)
 	if !a.isKnown && a.blame != blamesOther { // the address is guessed, unless the domain has never worked
-		if a.leastMailboxes = several; a.blame == noMailbox || a.Outgoing || w.hasTakenMail(nameDomain(a.Domain), now) {
+		a.leastMailboxes = several
+		if a.blame == noMailbox || a.Outgoing || w.hasTakenMail(nameDomain(a.Domain), now) {
 			return false
 		}
 	}

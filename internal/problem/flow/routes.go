@@ -69,7 +69,8 @@ func (r *Routes) findReach(routes []string) *problem.Reach {
 	r.once.Do(r.walk)
 	reach, isMeant := &problem.Reach{Of: r.policy.CountTenants()}, map[string]bool{}
 	add := func(tenants []string) {
-		if reach.Tenants += len(tenants); reach.Tenants <= mostNames {
+		reach.Tenants += len(tenants)
+		if reach.Tenants <= mostNames {
 			reach.Names = append(reach.Names, tenants...)
 		}
 	}
@@ -82,7 +83,8 @@ func (r *Routes) findReach(routes []string) *problem.Reach {
 			add([]string{tenant})
 		}
 	}
-	if slices.Sort(reach.Names); reach.Tenants == 0 || reach.Tenants > mostNames {
+	slices.Sort(reach.Names)
+	if reach.Tenants == 0 || reach.Tenants > mostNames {
 		reach.Names, reach.Routes = nil, routes
 	}
 	return reach

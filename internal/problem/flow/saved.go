@@ -103,7 +103,8 @@ func (w *Watch) save(ctx context.Context, now time.Time) {
 			writes = append(writes, persist.Write{Key: w.nameRegister(purpose, one.streakID), Value: value, Life: forgetAfter})
 		}
 	}
-	if writes = append(w.listNewKeys(), writes...); len(writes) > 0 {
+	writes = append(w.listNewKeys(), writes...)
+	if len(writes) > 0 {
 		w.Keep(ctx, numbering.OutageRegister, writes...)
 	}
 	for _, one := range writes {

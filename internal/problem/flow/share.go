@@ -50,7 +50,8 @@ func (h *history) findShare(of symptom) share {
 		if m := h.marks[key]; m.counts && m.symptom == of {
 			s.failing++
 		}
-		if s.mailboxes++; s.mailboxes <= mostLatest {
+		s.mailboxes++
+		if s.mailboxes <= mostLatest {
 			s.latest = s.failing
 		}
 	}
@@ -75,14 +76,16 @@ func (h *history) noteRecent(key uint32) bool {
 // setMark notes that a mailbox has failed. It keeps the time of an earlier failure of the same kind.
 func (h *history) setMark(key uint32, m mark) {
 	if old := h.marks[key]; old.symptom == m.symptom {
-		if m.since = old.since; !m.counts {
+		m.since = old.since
+		if !m.counts {
 			return
 		}
 	}
 	if h.marks == nil {
 		h.marks = map[uint32]mark{}
 	}
-	if h.marks[key] = m; m.counts && !h.noteRecent(key) {
+	h.marks[key] = m
+	if m.counts && !h.noteRecent(key) {
 		h.hasMore = true
 	}
 }

@@ -82,7 +82,8 @@ func (s *streak) addFailure(a attempt, now time.Time) {
 // of the mail gets nowhere.
 func (s *streak) addDelivery(server *history) {
 	s.Delivered++
-	if s.Excess--; !s.IsFault && (server.harmless[s.symptom] > 0 || server.findStreak(s.symptom) != nil) {
+	s.Excess--
+	if !s.IsFault && (server.harmless[s.symptom] > 0 || server.findStreak(s.symptom) != nil) {
 		s.Excess -= 3
 	}
 	if s.isHeld {

@@ -150,7 +150,8 @@ func (r *Review) checkLevel(owner string) []Setting {
 		return nil
 	}
 	l := level{Review: r, owner: owner, own: own}
-	if l.written, l.prefix = r.File.FindLevel(owner); l.written == nil && policy.IsPattern(source.Key) {
+	l.written, l.prefix = r.File.FindLevel(owner)
+	if l.written == nil && policy.IsPattern(source.Key) {
 		if ofPattern, _ := r.Policy.Own(source.Key); ofPattern == own {
 			return nil // the pattern has its own turn
 		}

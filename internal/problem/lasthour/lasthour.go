@@ -50,7 +50,8 @@ func (c *Counter) Record(r *stream.Record) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m := c.findMinute(r.Time.Unix() / 60)
-	if m.Messages++; r.Direction == policy.Outgoing || r.Direction == policy.OwnMail && r.Given.IsNull() {
+	m.Messages++
+	if r.Direction == policy.Outgoing || r.Direction == policy.OwnMail && r.Given.IsNull() {
 		return
 	}
 	for i := range r.Recipients {

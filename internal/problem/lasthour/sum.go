@@ -82,7 +82,8 @@ func (s Sum) Hour() problem.Hour {
 	}
 	for _, codes := range slices.Sorted(maps.Keys(s.Refusals)) {
 		if r := s.Refusals[codes]; r.Messages > most {
-			if h.Reply, most = codes, r.Messages; r.IsCommon {
+			h.Reply, most = codes, r.Messages
+			if r.IsCommon {
 				h.Reply = r.Reply
 			}
 		}

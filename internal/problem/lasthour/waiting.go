@@ -64,7 +64,8 @@ func (q *queue) add(w wait) bool {
 func (q *queue) end(r retry) {
 	for all := q.waits[r.Envelope]; len(all) > 0 && all[0].At <= r.Latest; {
 		all, q.size = all[1:], q.size-1
-		if q.waits[r.Envelope] = all; len(all) == 0 {
+		q.waits[r.Envelope] = all
+		if len(all) == 0 {
 			delete(q.waits, r.Envelope)
 		}
 	}

@@ -126,14 +126,16 @@ func (n *Notifier) write(ctx context.Context, now time.Time) {
 		return
 	}
 	if n.isBlocked {
-		if n.isBlocked = !n.Knock(ctx); n.isBlocked {
+		n.isBlocked = !n.Knock(ctx)
+		if n.isBlocked {
 			n.postpone(now)
 		} else {
 			n.settled = now.Add(settleWait)
 		}
 		return
 	}
-	if m, isDue = n.decide(now, n.listPresent(ctx)); !isDue {
+	m, isDue = n.decide(now, n.listPresent(ctx))
+	if !isDue {
 		return
 	}
 	if !n.Send(ctx, Notice{m, now}) && (n.patience == 0 || now.Sub(n.due) < n.patience) {
@@ -272,7 +274,8 @@ func (n *Notifier) save(ctx context.Context, all []entry) {
 func (n *Notifier) load(now time.Time) {
 	var saved state
 	for _, e := range n.readSaved(n.Pods, n.Keys) {
-		if e.Seen = e.Told.Add(-quiet[0]); e.ToldAs != "" {
+		e.Seen = e.Told.Add(-quiet[0])
+		if e.ToldAs != "" {
 			e.Seen = now.Add(-Interval)
 		}
 		saved.set(e)
@@ -297,7 +300,8 @@ func (w Way) readSaved(pods Pods, keys seal.Keys) (all []entry) {
 // ListOpen returns the problems that operators were told of, and whose all-clear is still owed.
 func ListOpen(pods Pods, keys seal.Keys) (open []problem.Problem) {
 	for _, e := range append(ByMail.readSaved(pods, keys), ByWebhook.readSaved(pods, keys)...) {
-		if e.Problem.Severity, e.Problem.Since = e.ToldAs, e.First; e.ToldAs != "" {
+		e.Problem.Severity, e.Problem.Since = e.ToldAs, e.First
+		if e.ToldAs != "" {
 			open = append(open, e.Problem)
 		}
 	}

@@ -18,7 +18,8 @@ const (
 
 // shorten cuts a text for a subject, before its details if it has some.
 func shorten(what string) string {
-	if what, _, _ = strings.Cut(what, ": "); len(what) > maxSubject {
+	what, _, _ = strings.Cut(what, ": ")
+	if len(what) > maxSubject {
 		return strings.ToValidUTF8(what[:maxSubject], "") + "..."
 	}
 	return strings.TrimSuffix(what, ".")

@@ -63,7 +63,8 @@ func (s *Sender) Round(ctx context.Context, now time.Time) {
 	if begin.Equal(s.last) {
 		return
 	}
-	if s.last = begin; pods.Rank(pods[0], fmt.Sprint("summary ", begin.Unix()), shard.XXH3) > 0 {
+	s.last = begin
+	if pods.Rank(pods[0], fmt.Sprint("summary ", begin.Unix()), shard.XXH3) > 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, begin.Add(slot).Sub(now))
@@ -84,7 +85,8 @@ func (s *Sender) Round(ctx context.Context, now time.Time) {
 			}
 			// It is noted first. A kill just then costs a summary, whose counts the console has too.
 			sum := write()
-			if s.note(ctx, key, []byte{1}); sum != nil && !s.Send(ctx, to, sum) {
+			s.note(ctx, key, []byte{1})
+			if sum != nil && !s.Send(ctx, to, sum) {
 				s.note(ctx, key, nil)
 			}
 		}

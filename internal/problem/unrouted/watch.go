@@ -125,7 +125,8 @@ func (w *Watch) note(e entry) {
 // add keeps a new entry, if need be in place of another. w.mu is held.
 func (w *Watch) add(e entry) {
 	w.dropEnded(w.site.Policy(), e.seen)
-	if w.entries = append(w.entries, e); len(w.entries) > problem.MostUnrouted {
+	w.entries = append(w.entries, e)
+	if len(w.entries) > problem.MostUnrouted {
 		i := findCommonest(w.entries)
 		w.entries = slices.Delete(w.entries, i, i+1)
 	}
@@ -178,7 +179,8 @@ func (w *Watch) lookUp(ctx context.Context, e entry) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.queued[e.network]--; w.queued[e.network] == 0 {
+	w.queued[e.network]--
+	if w.queued[e.network] == 0 {
 		delete(w.queued, e.network)
 	}
 	if isOurs && !slices.ContainsFunc(w.entries, e.isSame) {

@@ -65,7 +65,8 @@ type queue struct {
 func (r *Recorder) enqueue(e *stats.Event, rec *stream.Record, most fate) {
 	a, held := attempt{event: *e}, most == withheld
 	if held {
-		if a.hold = "held\x00" + rec.Hold + e.Tenant; r.known.Contains(a.hold) {
+		a.hold = "held\x00" + rec.Hold + e.Tenant
+		if r.known.Contains(a.hold) {
 			return
 		}
 	}

@@ -67,7 +67,8 @@ func (e *Edits) Begin() (change EditFunc, end func()) {
 	defer e.mu.Unlock()
 	e.prune()
 	all, ended := slices.Collect(maps.Values(e.byID)), make(chan struct{})
-	if e.writes[ended] = true; len(all) > 0 {
+	e.writes[ended] = true
+	if len(all) > 0 {
 		change = func(content []byte) (changed []byte) {
 			for _, one := range all {
 				if next := one.change(content); next != nil {
@@ -99,7 +100,8 @@ func (g *guarded) Put(ctx context.Context, name string, object []byte) error {
 	defer end()
 	if k := findKind(name); change != nil {
 		if content, err := k.open(g.keys, name, object); err == nil {
-			if content = change(content); content != nil {
+			content = change(content)
+			if content != nil {
 				object = k.seal(g.keys, name, content)
 			}
 		}

@@ -68,7 +68,8 @@ func (s *Store) look(ctx context.Context) (listing, error) {
 // read lists the marks. At the first look it also finds out whether a store without any is in use.
 func (s *Store) read(ctx context.Context, isFirst bool) (l listing, isUsed bool, err error) {
 	names, err := s.inner.List(ctx, listPrefix, "")
-	if l = parseListing(names); err != nil || len(l.marks) > 0 || !isFirst {
+	l = parseListing(names)
+	if err != nil || len(l.marks) > 0 || !isFirst {
 		return l, false, err
 	}
 	for _, prefix := range usedPrefixes {
@@ -90,7 +91,8 @@ func (s *Store) correctLag(ctx context.Context, l listing) (_ listing, err error
 		if err == nil && !lags {
 			// Another pod may have replaced our mark. A list can miss both marks then, or show one that is long gone.
 			l, _, err = s.read(ctx, false)
-			if last, _ = l.findLast(); err == nil && last.number > 0 && last.number < s.last.number {
+			last, _ = l.findLast()
+			if err == nil && last.number > 0 && last.number < s.last.number {
 				lags, err = s.has(ctx, last.name)
 				lags = !lags
 			}

@@ -87,7 +87,8 @@ func parseListing(names []string) (l listing) {
 // findLast returns the mark with the highest number, and the last of those that say that the store is whole.
 func (l *listing) findLast() (last, whole mark) {
 	for _, m := range l.marks {
-		if last = m; m.whole {
+		last = m
+		if m.whole {
 			whole = m
 		}
 	}

@@ -75,7 +75,8 @@ func (set *Set) settleEmptiness(isFirst bool) {
 	}
 	for _, s := range set.stores {
 		s.mu.Lock()
-		if s.filled, s.state.New = set.config.Parts, false; !isLost {
+		s.filled, s.state.New = set.config.Parts, false
+		if !isLost {
 			s.state.Empty = time.Now()
 		}
 		s.mu.Unlock()

@@ -78,7 +78,8 @@ func NoteFilled(s store.Store, p Part) {
 	if !marked.state.New {
 		return
 	}
-	if marked.filled |= p; marked.isFilled() {
+	marked.filled |= p
+	if marked.isFilled() {
 		marked.state.New = false
 		marked.set.config.Log.Info("a new store has been filled", "store", marked.Name())
 		marked.askForLook()

@@ -173,7 +173,8 @@ func (s *Store) Run(ctx context.Context) {
 				s.note(ctx, put, time.Time{}, &err) // each single request has worked
 			}
 		}
-		if s.measure(ctx); !pace.Sleep(ctx, checkEvery) {
+		s.measure(ctx)
+		if !pace.Sleep(ctx, checkEvery) {
 			return
 		}
 		_, err := s.Failure()

@@ -39,7 +39,8 @@ func findClaims(entries []*entry) map[string]claim {
 			if address == primary {
 				c.primaries++
 			}
-			if claims[address] = c; known {
+			claims[address] = c
+			if known {
 				shared[address] = c
 			}
 			return false
@@ -125,7 +126,8 @@ func membersOf(group *entry, named map[string]*entry) (all []string) {
 			if e == nil || seen[e] || e.disabled {
 				continue
 			}
-			if seen[e] = true; e.group {
+			seen[e] = true
+			if e.group {
 				groups = append(groups, e)
 			} else if len(e.addresses) > 0 {
 				all = append(all, e.addresses[0])

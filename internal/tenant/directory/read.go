@@ -104,7 +104,8 @@ func (s *Source) Read(ctx context.Context, dial Dialer, t Tenant) (*Reading, err
 		if err := e.addAddresses(found, s.attributes(), t); err != nil {
 			return err
 		}
-		if r.Entries++; len(e.addresses) == 0 {
+		r.Entries++
+		if len(e.addresses) == 0 {
 			r.Skipped++
 		}
 		entries = append(entries, e)

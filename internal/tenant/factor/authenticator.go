@@ -54,7 +54,8 @@ type Authenticator struct {
 // the code shows that an app has the secret.
 func Enrol(mailbox, secret, code string, now time.Time) (a *Authenticator, recovery []string, _ error) {
 	a = &Authenticator{Version: version, ID: newID(), Mailbox: mailbox, Secret: secret}
-	if a.First = a.match(code, now).Step; a.First == 0 {
+	a.First = a.match(code, now).Step
+	if a.First == 0 {
 		return nil, nil, ErrWrong
 	}
 	for range recoveryCodes {

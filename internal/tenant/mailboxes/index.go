@@ -90,7 +90,8 @@ func (u Update) Set(c Change) {
 		return
 	}
 	x.used.Store(true)
-	if p[c.Source] = c.Entry; p == (pair{}) {
+	p[c.Source] = c.Entry
+	if p == (pair{}) {
 		delete(x.addresses, c.Address)
 	} else {
 		x.addresses[c.Address] = p
@@ -115,7 +116,8 @@ func (x *Index) count(c Change, n int) {
 	}
 	domain := policy.DomainOf(c.Address)
 	counts := s.domains[domain]
-	if counts[c.Source] += n; counts == [2]int{} {
+	counts[c.Source] += n
+	if counts == [2]int{} {
 		delete(s.domains, domain)
 	} else {
 		s.domains[domain] = counts
@@ -126,7 +128,8 @@ func (x *Index) count(c Change, n int) {
 	if n > 0 {
 		s.sorted.ReplaceOrInsert(c.Address)
 	} else if !x.addresses[c.Address].in(e.tenant).listed {
-		if s.sorted.Delete(c.Address); s.sorted.Len() == 0 {
+		s.sorted.Delete(c.Address)
+		if s.sorted.Len() == 0 {
 			delete(x.tenants, e.tenant)
 		}
 	}
@@ -277,7 +280,8 @@ func (x *Index) Decides(tenant, domain string, tenantOf func(domain string) stri
 	}
 	counts, filled := s.domains[domain]
 	for other := range s.domains {
-		if filled = filled || tenantOf(other) == tenant; filled {
+		filled = filled || tenantOf(other) == tenant
+		if filled {
 			break
 		}
 	}

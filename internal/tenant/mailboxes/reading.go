@@ -56,7 +56,8 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	// A colleague's id proves that an address has changed hands. Many new ones rather mean a directory that was filled anew.
 	replaced = slices.DeleteFunc(replaced, func(address string) bool { return known[wanted[address].id] })
 	if n := len(replaced); isTooMany(n, mailboxes) || n > fewNewIDs && n >= mailboxes-droppedMailboxes {
-		if newIDs, tooMany = n, true; !force {
+		newIDs, tooMany = n, true
+		if !force {
 			for _, address := range replaced {
 				wanted[address] = wanted[address].WithID(x.addresses[address][Directory].id)
 			}
@@ -78,7 +79,8 @@ func (l List) Follow(reading []Mailbox, force bool) (*Plan, error) {
 	}
 	for address, e := range wanted {
 		if old := x.addresses[address][Directory]; doubted {
-			if e = withoutGain(e, old); e.id == 0 || staying[e.id] {
+			e = withoutGain(e, old)
+			if e.id == 0 || staying[e.id] {
 				e = e.WithID(old.id)
 			}
 		}

@@ -116,7 +116,8 @@ func (w *Watch) Run(ctx context.Context) {
 	for {
 		var domain string
 		if len(round) > 0 && len(w.asked) == 0 {
-			if domain, round = round[0], round[1:]; !w.claim(domain) {
+			domain, round = round[0], round[1:]
+			if !w.claim(domain) {
 				continue
 			}
 		} else {

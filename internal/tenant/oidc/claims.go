@@ -34,7 +34,8 @@ func (s Source) accountOf(token, from claims) (Account, error) {
 		return Account{}, refuse(Unverified, "email_verified is not true")
 	case s.isGoogle():
 		// A personal account can have a company's address, and keeps it after its owner has left.
-		if a.Domain = token.text("hd"); a.Domain == "" {
+		a.Domain = token.text("hd")
+		if a.Domain == "" {
 			return Account{}, refuse(Unverified, "the account is not one of Google Workspace (no hd)")
 		}
 	case s.isEntra():

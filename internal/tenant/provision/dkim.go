@@ -134,7 +134,8 @@ func (p *Plan) checkEntries(all []SigningKey) error {
 		if slices.Contains(p.Had, k.Domain) && slices.ContainsFunc(p.keysOf(p.tenant(), k.Domain), isIt) {
 			continue
 		}
-		if made++; made > mostNewKeys {
+		made++
+		if made > mostNewKeys {
 			return wrong(field, "one request can add %d keys", mostNewKeys)
 		}
 	}

@@ -87,7 +87,8 @@ func checkRuleSizes(value any) error {
 func (p *Plan) SetKey(k Key, text []byte) error {
 	var value any
 	d := json.NewDecoder(bytes.NewReader(text))
-	if d.UseNumber(); !json.Valid(text) || d.Decode(&value) != nil {
+	d.UseNumber()
+	if !json.Valid(text) || d.Decode(&value) != nil {
 		return wrong(k.Name, "this is not JSON")
 	}
 	if value == nil {

@@ -160,7 +160,8 @@ func makeSecret(made *map[string]string, name string) string {
 // readList parses a list of entries. null is an empty one.
 func readList[E any](field, like string, text []byte) (all []E, err error) {
 	d := json.NewDecoder(bytes.NewReader(text))
-	if d.DisallowUnknownFields(); d.Decode(&all) != nil { // its error may quote a secret
+	d.DisallowUnknownFields()
+	if d.Decode(&all) != nil { // its error may quote a secret
 		return nil, wrong(field, "want a list like [%s]", like)
 	}
 	return all, nil

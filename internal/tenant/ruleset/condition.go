@@ -103,7 +103,8 @@ func ParseConditions(when string) (c Conditions, ok bool) {
 			return Conditions{}, false
 		}
 		row := Condition{Test: Tests[i].Key}
-		if rest = rest[len(Tests[i].before):]; Tests[i].literal != nil {
+		rest = rest[len(Tests[i].before):]
+		if Tests[i].literal != nil {
 			row.Value, rest = cutLiteral(rest)
 		}
 		if octets, err := strconv.ParseFloat(row.Value, 64); err == nil && row.Test == sizeKey {

@@ -33,13 +33,15 @@ func Place(n Names, address string, f Filing) (mailbox string, s Standing) {
 	t := n.TenureOf(address)
 	recipient, hers := address, t
 	if !t.FindStart().precedes(f) {
-		if recipient = FindRecipient(n, address, f); recipient != "" {
+		recipient = FindRecipient(n, address, f)
+		if recipient != "" {
 			hers = n.TenureOf(recipient)
 		}
 	}
 	if recipient != "" {
 		theirs, isHers := hers, true
-		if mailbox = n.Mailbox(recipient); mailbox != recipient {
+		mailbox = n.Mailbox(recipient)
+		if mailbox != recipient {
 			theirs = n.TenureOf(mailbox)
 			// An alias of the file outlasts the person to whom it led.
 			isHers = hers.Lent == 0 && (hers.To == "" || f.Time.UnixMicro() >= theirs.FindStart().Since)

@@ -170,7 +170,8 @@ func (d *dialog) play() {
 func (d *dialog) meet(ctx context.Context, name string) error {
 	d.mu.Lock()
 	l := d.labels[name]
-	if l.missing--; l.missing == 0 {
+	l.missing--
+	if l.missing == 0 {
 		close(l.met)
 	}
 	d.mu.Unlock()

@@ -198,7 +198,8 @@ func (d *DNS) answer(query *dns.Msg, q dns.Question) *dns.Msg {
 			rr.Header().Name = name
 			m.Answer = append(m.Answer, rr)
 		}
-		if name = alias; name != "" && d.behaviourOf(q.Name) == "terse" {
+		name = alias
+		if name != "" && d.behaviourOf(q.Name) == "terse" {
 			return m
 		}
 	}

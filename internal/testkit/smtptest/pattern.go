@@ -229,7 +229,8 @@ func braced(s string) (arg string, n int) {
 		case '{':
 			depth++
 		case '}':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return s[1:i], i + 1
 			}
 		}

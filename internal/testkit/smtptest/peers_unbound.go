@@ -48,7 +48,8 @@ func StartUnbound(t testing.TB, zones ...UnboundZone) string {
 		write(file, text)
 		if z.Signed {
 			key := ldns("ldns-keygen", "-a", "ECDSAP256SHA256", "-k", z.Name)
-			if text = ldns("ldns-signzone", "-f", "-", file, key); z.Forge != nil {
+			text = ldns("ldns-signzone", "-f", "-", file, key)
+			if z.Forge != nil {
 				text = z.Forge(text)
 			}
 			write(file, text+"\n")

@@ -54,8 +54,10 @@ func checkSVG(data []byte) error {
 		}
 		switch t := token.(type) {
 		case xml.StartElement:
-			if depth++; depth == 1 {
-				if roots++; t.Name != (xml.Name{Space: svgSpace, Local: "svg"}) {
+			depth++
+			if depth == 1 {
+				roots++
+				if t.Name != (xml.Name{Space: svgSpace, Local: "svg"}) {
 					return errors.New(`it does not begin with <svg xmlns="` + svgSpace + `">`)
 				}
 			}
@@ -66,7 +68,8 @@ func checkSVG(data []byte) error {
 				return err
 			}
 		case xml.EndElement:
-			if depth--; depth < styleDepth {
+			depth--
+			if depth < styleDepth {
 				styleDepth = 0
 			}
 		case xml.CharData:

@@ -42,7 +42,8 @@ func (r *Result) ListFolders(most int) (rows []Row) {
 			f.Messages += rest[n].Messages
 		}
 		row := Row{strings.ReplaceAll(string(f.Kind), "_", " "), f.Name, f.Why, number(f.Messages)}
-		if rest = rest[n:]; n > 1 {
+		rest = rest[n:]
+		if n > 1 {
 			row.Name += " and " + number(n-1) + " more"
 		}
 		if f.Messages == 0 {

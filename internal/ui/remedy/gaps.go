@@ -350,7 +350,8 @@ func (s *gapSearch) listPairs(owner string) []*listPair {
 		return entries
 	}
 	if owner == Commands {
-		if source, read = InCommand, s.Commanded; read == nil {
+		source, read = InCommand, s.Commanded
+		if read == nil {
 			return nil
 		}
 	}
@@ -420,7 +421,8 @@ func (s *gapSearch) comparePair(gap Gap, allow entry, b *parsedBlock, wins func(
 	if len(passing) == 0 {
 		return
 	}
-	if s.found[gap] = true; gap.Conditional {
+	s.found[gap] = true
+	if gap.Conditional {
 		s.conditional++
 		return
 	}

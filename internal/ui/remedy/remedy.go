@@ -242,7 +242,8 @@ func (c Case) findStopping(replay *policy.Case) (rules []string) {
 func (c Case) restore(found tracking.Finding, hasDecided bool) policy.Finding {
 	r, weight := catalog.Find(found.Rule), c.outcome.To[c.place].Weight
 	f, isOwn := c.adviser.OwnRules[found.Rule]
-	if f.Rule = found.Rule; !isOwn {
+	f.Rule = found.Rule
+	if !isOwn {
 		f.Force, f.Class = r.Force, r.Class
 	}
 	if r.Has(catalog.AboutSender) && !(hasDecided && weight.Exempt) {

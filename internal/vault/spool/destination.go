@@ -127,7 +127,8 @@ func (d *destination) turnToShelf(ctx context.Context) bool {
 func (d *destination) addKnown(ctx context.Context, to []wire.Rcpt, known []bool) ([]wire.Reply, error) {
 	replies, before := make([]wire.Reply, len(to)), len(d.to)
 	for i := range to {
-		if replies[i] = wire.ReplyUnreachable; known[i] {
+		replies[i] = wire.ReplyUnreachable
+		if known[i] {
 			replies[i], d.to = wire.ReplyMayWait, append(d.to, to[i])
 		} else {
 			unknown.Inc()

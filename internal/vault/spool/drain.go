@@ -144,7 +144,8 @@ func (p *pass) isDue(e *vault.Entry, plan *plan) bool {
 	}
 	since, now := plan.expires, p.Vault.Now()
 	if !plan.up.IsZero() {
-		if since = plan.up; e.Time.After(since) {
+		since = plan.up
+		if e.Time.After(since) {
 			since = e.Time
 		}
 	} else if plan.untried || now.Before(since) {
@@ -173,7 +174,8 @@ func (p *pass) run(ctx, work context.Context) {
 			plan = p.planFor(&e, a)
 			found.countFor(a, &plan)
 		}
-		if found.count(&e, &plan); p.Withholds(e.Time) {
+		found.count(&e, &plan)
+		if p.Withholds(e.Time) {
 			found.withheld++
 		}
 		if _, is := p.formers.Load(e.ID); is && !plan.up.IsZero() {

@@ -200,7 +200,8 @@ func readHeader(content io.Reader) (string, error) {
 		if err != nil && err != io.EOF {
 			return "", err
 		}
-		if line = strings.TrimRight(line, "\r\n"); line == "" || err != nil {
+		line = strings.TrimRight(line, "\r\n")
+		if line == "" || err != nil {
 			return out.String(), nil
 		}
 		if line[0] != ' ' && line[0] != '\t' {

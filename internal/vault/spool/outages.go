@@ -156,7 +156,8 @@ func (o *outages) upSince(t target, began time.Time) (up time.Time, untried bool
 	if c == nil {
 		return time.Time{}, true
 	}
-	if untried = !c.wasTried && c.up.IsZero(); untried {
+	untried = !c.wasTried && c.up.IsZero()
+	if untried {
 		c.began = earlier(c.began, began)
 	}
 	return c.up, untried
@@ -171,7 +172,8 @@ func (o *outages) tryDue(ctx context.Context, running *sync.WaitGroup, p *policy
 		switch rt := p.RouteNamed(t.route); {
 		case c.trying:
 		case rt == nil, rt.MX != (t.domain != ""), now.Sub(c.asked) > watchSpan:
-			if delete(o.targets, t); c.up.IsZero() {
+			delete(o.targets, t)
+			if c.up.IsZero() {
 				o.silent.Add(-1)
 			}
 		case c.up.IsZero() && now.Sub(c.tried) >= tryEvery:
@@ -190,7 +192,8 @@ func (o *outages) try(ctx context.Context, rt *policy.Route, t target, c *condit
 	}
 	o.mu.Lock()
 	down := isUnreachable(err) && c.up.IsZero() && ctx.Err() == nil // mail may have got through meanwhile
-	if c.trying, c.wasTried = false, true; err != nil && !isUnreachable(err) {
+	c.trying, c.wasTried = false, true
+	if err != nil && !isUnreachable(err) {
 		c.down, c.began = time.Time{}, time.Time{}
 	}
 	o.mu.Unlock()

@@ -60,7 +60,8 @@ func (p *pauses) extend(e *vault.Entry, now, expires time.Time) {
 		return
 	}
 	next := pause{length: nextPause(last.length)}
-	if next.until = now.Add(next.length); now.Before(expires) && expires.Before(next.until) {
+	next.until = now.Add(next.length)
+	if now.Before(expires) && expires.Before(next.until) {
 		next.until = expires
 	}
 	p.entries[e.ID] = next

@@ -41,7 +41,8 @@ func (o *Outbox) Keep(ctx context.Context, s *stream.Sent) {
 			return
 		}
 		defer o.writing.Delete(s.Subject)
-		if subject = append([]byte("sent copy 1\x00"), s.Subject[:]...); o.Memory.Known(subject) {
+		subject = append([]byte("sent copy 1\x00"), s.Subject[:]...)
+		if o.Memory.Known(subject) {
 			return
 		}
 	}

@@ -138,7 +138,8 @@ func (x *indexes) add(path string, files int) {
 		return
 	}
 	if x.watcher == nil {
-		if x.watcher, x.byPath = openWatcher(), map[string]*index{}; x.watcher == nil {
+		x.watcher, x.byPath = openWatcher(), map[string]*index{}
+		if x.watcher == nil {
 			return
 		}
 	}

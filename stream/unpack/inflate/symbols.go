@@ -25,7 +25,8 @@ func (d *Decoder) symbols() {
 			d.slow()
 		}
 		if d.alone > 0 {
-			if d.alone -= d.out - before; d.alone <= 0 && d.lit != nil {
+			d.alone -= d.out - before
+			if d.alone <= 0 && d.lit != nil {
 				makeTable(d.ownLit[:], litBits, d.lens[:d.lits], litEntries[:], new(shortLits))
 			}
 		}
@@ -198,7 +199,8 @@ func (d *Decoder) fast(stop int) {
 		for {
 			*(*[16]byte)(w[to&windowMask:]) = *(*[16]byte)(w[from&windowMask:])
 			*(*[16]byte)(w[(to+16)&windowMask:]) = *(*[16]byte)(w[(from+16)&windowMask:])
-			if to, from = to+32, from+32; to >= out {
+			to, from = to+32, from+32
+			if to >= out {
 				break
 			}
 		}

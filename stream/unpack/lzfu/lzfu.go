@@ -46,7 +46,8 @@ func expand(v []byte, emit func([]byte)) (used int, ended bool) {
 	from := at // where the text begins that is not emitted yet
 	put := func(c byte) {
 		window[at] = c
-		if at++; at == Window {
+		at++
+		if at == Window {
 			emit(window[from:])
 			at, from = 0, 0
 		}

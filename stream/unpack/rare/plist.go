@@ -85,7 +85,8 @@ func plistObject(out Out, b []byte, at uint64) {
 		out.Fault(Damaged, "object")
 		n = uint64(len(b))
 	}
-	if b = b[:n]; kind == plistData {
+	b = b[:n]
+	if kind == plistData {
 		if n >= plistLeast {
 			out.File(b)
 		}

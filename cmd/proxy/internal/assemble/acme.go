@@ -57,7 +57,8 @@ func (l *Loaded) checkACME() {
 
 func (l *Loaded) listCertifiedNames() (names []string) {
 	add := func(name string) {
-		if name = foldHost(name); name != "" && !slices.Contains(names, name) {
+		name = foldHost(name)
+		if name != "" && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}

@@ -95,11 +95,13 @@ func (b *builder) buildChains(ctx context.Context) (err error) {
 			continue
 		}
 		var entries []filter.Entry
-		if b.outgoing = false; m.origins&incoming != 0 {
+		b.outgoing = false
+		if m.origins&incoming != 0 {
 			entries = m.build(b)
 			in.Entries = append(in.Entries, entries...)
 		}
-		if b.outgoing = true; b.Guard != nil {
+		b.outgoing = true
+		if b.Guard != nil {
 			out.Entries = append(out.Entries, b.buildOutgoing(&m, entries)...)
 		}
 	}

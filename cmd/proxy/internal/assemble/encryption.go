@@ -30,7 +30,8 @@ func (l *Loaded) checkEncryption() {
 	for i, c := range l.Relay.Encrypt {
 		path := fmt.Sprintf("relay.encrypt[%d]", i)
 		if known[c.Key] == nil {
-			if known[c.Key] = l.readRecipientKey(path+".key", c.Key); known[c.Key] == nil {
+			known[c.Key] = l.readRecipientKey(path+".key", c.Key)
+			if known[c.Key] == nil {
 				continue
 			}
 		}

@@ -67,7 +67,8 @@ func (l *Loaded) checkLLM() {
 		l.Errorf("llm.at_once", `"at_once": more than %d`, mostLLMAtOnce)
 	}
 	for name, value := range c.Fields {
-		if s.Fields[name] = json.RawMessage(value); name == "model" || name == "messages" || name == "stream" && value != "false" {
+		s.Fields[name] = json.RawMessage(value)
+		if name == "model" || name == "messages" || name == "stream" && value != "false" {
 			l.Errorf("llm.fields["+name+"]", "%q cannot be set here", name)
 		}
 	}

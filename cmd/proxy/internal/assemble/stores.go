@@ -21,7 +21,8 @@ func OpenStore(c *config.Store) (store.Store, error) {
 		if err != nil {
 			return nil, fmt.Errorf("ca: %w", err)
 		}
-		if s.CA = string(pem); s.CA == "" {
+		s.CA = string(pem)
+		if s.CA == "" {
 			return nil, fmt.Errorf("ca: %s is empty", c.CA)
 		}
 	}

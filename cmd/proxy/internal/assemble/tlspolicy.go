@@ -53,7 +53,8 @@ func (l *Loaded) NewTLSChecker(resolver *dns.Resolver, ordered tls.Certificate) 
 func (l *Loaded) CheckTLSPolicies(ctx context.Context, resolver *dns.Resolver) []tlspolicy.Report {
 	ordered, err := l.findOrdered(ctx)
 	c := l.NewTLSChecker(resolver, ordered)
-	if c.Unsure = err != nil; len(c.Listeners) == 0 {
+	c.Unsure = err != nil
+	if len(c.Listeners) == 0 {
 		return nil
 	}
 	domains := l.listIncomingDomains()

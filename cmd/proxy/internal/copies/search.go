@@ -156,14 +156,16 @@ func (s Search) Run() (*List, error) {
 		if !isEnough {
 			l.Scope = p.Copies
 		}
-		if l.Silent, l.HasMore = p.addSilent(l.Silent), p.Next != ""; isEnough || !l.HasMore {
+		l.Silent, l.HasMore = p.addSilent(l.Silent), p.Next != ""
+		if isEnough || !l.HasMore {
 			break
 		}
 		if p.Next == values.Get("next") {
 			l.Broken = errors.New("it makes no progress")
 			break
 		}
-		if values.Set("next", p.Next); step%quietSteps == 0 {
+		values.Set("next", p.Next)
+		if step%quietSteps == 0 {
 			fmt.Fprintf(s.Progress, "Searching: %d found from %s so far.\n", len(l.Mail), l.formatSpan())
 		}
 	}

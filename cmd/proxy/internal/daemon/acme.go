@@ -49,7 +49,8 @@ const firstOrderWait = 24 * time.Hour
 func reportACME(s acme.State, began, now time.Time, r *report) {
 	end, failing := s.Certificate.Leaf.NotAfter, problem.Problem{Code: problem.ACMEFailing}
 	if !s.Issued {
-		if failing.Since = began; now.Sub(began) < firstOrderWait {
+		failing.Since = began
+		if now.Sub(began) < firstOrderWait {
 			failing.Severity = problem.Advice
 		}
 	}

@@ -61,7 +61,8 @@ func (g adminGate) identifyCaller(r *http.Request) caller {
 func (g adminGate) forOperators(h http.Handler) http.Handler {
 	return forThisHost(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := g.identifyCaller(r)
-		if r = c.addAccount(r); !c.isOperator {
+		r = c.addAccount(r)
+		if !c.isOperator {
 			g.refuseCaller(w, r, c)
 			return
 		}

@@ -143,7 +143,8 @@ func (c *checklist) sendSampleDigest(ctx context.Context, mailbox string) error 
 		Site: c.site, Mail: sample, Records: c.site.Book(), Pods: cluster.New(cluster.Config{}), Keys: c.keys, Log: c.log,
 		Deliver: func(_ context.Context, from, to policy.Mailbox, message []byte) wire.Reply {
 			reply := c.server.Deliver(ctx, from, to, message)
-			if result = nil; reply.Class() != 2 {
+			result = nil
+			if reply.Class() != 2 {
 				result = fmt.Errorf("the mail server has not accepted the digest: %d %s", reply.Code, reply.Text)
 			}
 			return reply

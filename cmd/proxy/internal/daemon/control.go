@@ -87,7 +87,8 @@ func (c *commandLists) serveListAdd(w http.ResponseWriter, r *http.Request) {
 func (c *commandLists) serveListRemove(w http.ResponseWriter, r *http.Request) {
 	var made []audit.Change
 	err := c.removeTyped(audit.Collect(r.Context(), &made), strings.TrimSpace(r.URL.Query().Get("entry")))
-	if logCommand(c.site, r, made...); err != nil {
+	logCommand(c.site, r, made...)
+	if err != nil {
 		answer(w, statusFor(err, http.StatusNotFound), err.Error())
 		return
 	}

@@ -128,7 +128,8 @@ func (st *storeStatus) describeReturn() string {
 		for r := range st.site.Book().All(kind.name) {
 			names = append(names, strings.TrimPrefix(r.Owner, "tenant:")+"/"+r.Name)
 		}
-		if slices.Sort(names); len(names) > mostNamed {
+		slices.Sort(names)
+		if len(names) > mostNamed {
 			names = append(names[:mostNamed], fmt.Sprintf("and %d more", len(names)-mostNamed))
 		}
 		if len(names) > 0 {

@@ -184,7 +184,8 @@ func (w *LessonWriter) KeepAlive() error {
 func (w *LessonWriter) flush() error {
 	w.flushed = time.Now()
 	if err := w.out.Flush(); err != nil {
-		if <-w.done; w.err == nil {
+		<-w.done
+		if w.err == nil {
 			return err
 		}
 		return w.err

@@ -48,7 +48,8 @@ func (p *Proxy) countMemory(state *site.State) int64 {
 			continue
 		}
 		more := s.memory(state.Config)
-		if limit += more; more < 0 || limit < 0 {
+		limit += more
+		if more < 0 || limit < 0 {
 			return math.MaxInt64
 		}
 	}

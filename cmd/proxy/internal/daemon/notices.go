@@ -21,7 +21,8 @@ func openNotices(m *staffMailer, status *statusPage, pod *pod, keeper *keeper, r
 	var failure atomic.Pointer[error] // of the last post
 	post := func(ctx context.Context, n notice.Notice) bool {
 		err := hook.Post(ctx, target(), n, here.State().Setup.Hostname, here.URL())
-		if failure.Store(nil); err != nil {
+		failure.Store(nil)
+		if err != nil {
 			failure.Store(&err)
 			m.log.Warn("notice not taken by the webhook", "reason", err.Error())
 		}

@@ -63,7 +63,8 @@ func (m *staffMailer) sendNotice(ctx context.Context, subject, text string) bool
 			best = &reply
 		}
 	}
-	if m.refusal.Store(nil); best != nil && best.Class() == 5 {
+	m.refusal.Store(nil)
+	if best != nil && best.Class() == 5 {
 		m.refusal.Store(best)
 	}
 	return best != nil && best.Class() != 4

@@ -40,7 +40,8 @@ func (p *Proxy) reload() (report string, err error) {
 	p.reloadOK.Store(true)
 	p.log.Info("reloaded", "config", next.Hash, "before", old.Hash)
 	for i, effect := range p.site.Effects(context.Background(), state.Passages) {
-		if report += effect.Text + "\n"; i >= len(state.Passages) { // the others are in the log already
+		report += effect.Text + "\n"
+		if i >= len(state.Passages) { // the others are in the log already
 			p.log.Warn("the configuration file has stranded mail", "problem", effect.Text)
 		}
 	}

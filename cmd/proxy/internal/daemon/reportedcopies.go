@@ -39,7 +39,8 @@ func (c *reportedCopies) FindReportedCopies(ctx context.Context, all []backend.Q
 		ids[i] = one.Mail
 	}
 	messages := map[string]reported.Message{}
-	if ids = slices.Compact(ids); len(ids) == 1 {
+	ids = slices.Compact(ids)
+	if len(ids) == 1 {
 		messages[ids[0]] = c.matchOne(ctx, all[0])
 	} else {
 		for id, o := range c.finder.FindMany(ctx, ids, requests) {
@@ -83,7 +84,8 @@ func (c *reportedCopies) matchOrigin(o origin.Origin) (_ reported.Message, ok bo
 
 // match returns the matches of a sketch. account answers for its message, and may be "".
 func (c *reportedCopies) match(sketch *fingerprint.Sketch, account string) (m reported.Message) {
-	if m.Matches = c.reporting.campaigns.Catalogue.Lookup(sketch, nil); len(m.Matches) > 0 {
+	m.Matches = c.reporting.campaigns.Catalogue.Lookup(sketch, nil)
+	if len(m.Matches) > 0 {
 		m.Sender = reported.ChooseSender(m.Matches, account, &c.reporting.pod.reportKeys()[0].Seed)
 	}
 	m.Account = account

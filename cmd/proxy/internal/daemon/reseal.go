@@ -63,7 +63,8 @@ func reseal(ctx context.Context, r *sealed.Resealer, unfinished *atomic.Bool, lo
 		n, err := r.Reseal(ctx)
 		total += n
 		if was := unfinished.Swap(err != nil); err == nil { // else the store has a status line of its own
-			if rounds++; was || n > 0 {
+			rounds++
+			if was || n > 0 {
 				log.Info("a store needs only the first secret", "store", r.Store.Name(), "sealed_anew", n)
 			}
 		}

@@ -57,7 +57,8 @@ func (w *scanWatch) reportEngines(ctx context.Context, r *report) {
 		peer := console.Peer{Name: e.Engine, Detail: e.Address, State: cmp.Or(e.Found, "Answers"), OK: e.Works}
 		if !e.Works {
 			remedy := " Start it again."
-			if peer.State = "No answer"; e.Found != "" {
+			peer.State = "No answer"
+			if e.Found != "" {
 				peer.State, remedy = "Cannot scan", " Correct that. For clamd, see docs/reference/scanners.md#clamds-temporary-folder."
 			}
 			severity, effect := judgeEngine(state.Config.Antivirus, top, e.Engine, works)

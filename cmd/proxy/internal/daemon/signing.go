@@ -127,7 +127,8 @@ func signingProblems(keys *signing.Keyring, isUsed func(*signing.Key) bool) (all
 		if len(names) == 0 {
 			return
 		}
-		if what += strings.Join(names[:min(len(names), namedKeys)], ", "); len(names) > namedKeys {
+		what += strings.Join(names[:min(len(names), namedKeys)], ", ")
+		if len(names) > namedKeys {
 			what += fmt.Sprintf(" and %d more", len(names)-namedKeys)
 		}
 		all = append(all, problem.Problem{

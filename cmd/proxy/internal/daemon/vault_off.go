@@ -31,7 +31,8 @@ func watchMailLeft(stores store.Set, log *slog.Logger) service {
 				if waits && !left.Load() {
 					log.Warn("the stores still have waiting mail, but there is no vault to deliver it")
 				}
-				if left.Store(waits || err != nil && left.Load()); !waits && err == nil || !pace.Sleep(ctx, leftEvery) {
+				left.Store(waits || err != nil && left.Load())
+				if !waits && err == nil || !pace.Sleep(ctx, leftEvery) {
 					return
 				}
 			}

@@ -34,7 +34,8 @@ func (t *timelinePods) hasOlder(ctx context.Context) (has bool) {
 	writers := map[string]bool{}
 	t.mu.Lock()
 	for _, m := range t.pods.Members()[1:] {
-		if writers[m.Name] = t.writers[m.Name]; !writers[m.Name] {
+		writers[m.Name] = t.writers[m.Name]
+		if !writers[m.Name] {
 			unknown = append(unknown, m.Name)
 		}
 	}

@@ -82,7 +82,8 @@ func (j *Job) findWave() (*copies.List, wave, error) {
 	if len(list.Silent) > 0 || list.Broken != nil {
 		fmt.Fprintln(j.Out, "The search could not finish, so copies may be missing here.")
 	}
-	if w.print(j.Out); len(w.sought) == 0 {
+	w.print(j.Out)
+	if len(w.sought) == 0 {
 		fmt.Fprintln(j.Out, "Nothing in this list is to be moved.")
 	}
 	return list, w, nil
@@ -145,7 +146,8 @@ func (d *doveadm) findCopies(logins, folders []string, mail []copies.Message) (f
 const loginsAtOnce = 50
 
 func (d *doveadm) printSearched(out io.Writer, logins []string) {
-	if fmt.Fprintf(out, "Searched the mail of %s.", formatCount(len(logins)-len(d.noInbox), "user")); len(d.noInbox) > 0 {
+	fmt.Fprintf(out, "Searched the mail of %s.", formatCount(len(logins)-len(d.noInbox), "user"))
+	if len(d.noInbox) > 0 {
 		fmt.Fprintf(out, " Without an inbox: %s.", formatNames(d.noInbox))
 	}
 	fmt.Fprintln(out)
@@ -153,14 +155,16 @@ func (d *doveadm) printSearched(out io.Writer, logins []string) {
 
 func printRead(out io.Writer, found []stored) {
 	read := slices.DeleteFunc(slices.Clone(found), func(s stored) bool { return !s.isRead() })
-	if fmt.Fprintf(out, "  Had been read: %d", len(read)); len(read) > 0 {
+	fmt.Fprintf(out, "  Had been read: %d", len(read))
+	if len(read) > 0 {
 		fmt.Fprintf(out, ", by %s", formatNames(listLogins(read)))
 	}
 	fmt.Fprintln(out)
 }
 
 func printMissing(out io.Writer, ids []string) {
-	if fmt.Fprintf(out, "  Not found: %d", len(ids)); len(ids) > 0 {
+	fmt.Fprintf(out, "  Not found: %d", len(ids))
+	if len(ids) > 0 {
 		fmt.Fprintf(out, ", perhaps deleted, in another folder, or still in the server's queue: %s", formatNames(ids))
 	}
 	fmt.Fprintln(out)

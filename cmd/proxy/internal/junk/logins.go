@@ -46,7 +46,8 @@ func (j *Job) findLogins(d *doveadm, listMail func() []copies.Message) ([]string
 
 func splitLines(text string) (lines []string) {
 	for _, line := range textfile.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" {
+		line = strings.TrimSpace(line)
+		if line != "" {
 			lines = append(lines, line)
 		}
 	}

@@ -81,11 +81,13 @@ func newResult(cases []Case) *Result {
 	r := &Result{Mistakes: []Mistake{}, Unanswered: map[llm.Cause]int{}}
 	for _, c := range cases {
 		n := r.countsOf(c)
-		if n.Messages++; c.Stopped {
+		n.Messages++
+		if c.Stopped {
 			n.Without++
 			n.With++
 		}
-		if r.Examples = c.isExample; c.isAsked() {
+		r.Examples = c.isExample
+		if c.isAsked() {
 			n.planned++
 		}
 	}
@@ -101,7 +103,8 @@ func (r *Result) countsOf(c Case) *Counts {
 
 func (r *Result) add(c Case, a llm.Answer) {
 	n := r.countsOf(c)
-	if n.Asked++; a.Word == "" {
+	n.Asked++
+	if a.Word == "" {
 		r.Unanswered[a.Cause]++
 		if !c.Spam {
 			r.goodUnanswered++
@@ -110,7 +113,8 @@ func (r *Result) add(c Case, a llm.Answer) {
 	if !a.Word.IsAdverse() {
 		return
 	}
-	if n.Named++; !c.Stopped {
+	n.Named++
+	if !c.Stopped {
 		n.With++
 	}
 	if !c.Spam {
@@ -119,7 +123,8 @@ func (r *Result) add(c Case, a llm.Answer) {
 }
 
 func (r *Result) addCost(a llm.Answer) {
-	if r.Requests += a.Requests; a.Cause.IsOfServer() {
+	r.Requests += a.Requests
+	if a.Cause.IsOfServer() {
 		return
 	}
 	r.taken++
@@ -132,7 +137,8 @@ func (r *Result) addCost(a llm.Answer) {
 // countUnanswered returns the number of messages without an answer, and the usual cause.
 func (r *Result) countUnanswered() (all int, usual llm.Cause) {
 	for cause, n := range r.Unanswered {
-		if all += n; cmp.Or(n-r.Unanswered[usual], cmp.Compare(cause, usual)) > 0 {
+		all += n
+		if cmp.Or(n-r.Unanswered[usual], cmp.Compare(cause, usual)) > 0 {
 			usual = cause
 		}
 	}
@@ -170,7 +176,8 @@ func (r *Result) findFault() string {
 }
 
 func (r *Result) conclude() {
-	if r.Verdict, r.Reason = DoNotUse, r.findFault()+r.Quote; r.Reason != "" {
+	r.Verdict, r.Reason = DoNotUse, r.findFault()+r.Quote
+	if r.Reason != "" {
 		return
 	}
 	if r.goodAnswers < leastGood || r.Spam.Asked < leastSpam {

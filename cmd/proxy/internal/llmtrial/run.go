@@ -62,7 +62,8 @@ func Run(ctx context.Context, model Model, cases []Case, progress io.Writer) (*R
 		a, known := answers[c.Excerpt]
 		if !known {
 			b.draw(len(answers))
-			if a = model.Try(ctx, c.Excerpt, len(answers) == 0); ctx.Err() != nil {
+			a = model.Try(ctx, c.Excerpt, len(answers) == 0)
+			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}
 			answers[c.Excerpt] = a
@@ -72,7 +73,8 @@ func Run(ctx context.Context, model Model, cases []Case, progress io.Writer) (*R
 			}
 		}
 		r.add(c, a)
-		if failures++; !a.Cause.IsOfServer() {
+		failures++
+		if !a.Cause.IsOfServer() {
 			failures = 0
 		}
 		if failures == failuresInRow || a.Busy {

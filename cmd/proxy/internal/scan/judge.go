@@ -120,7 +120,8 @@ func (s *Scanner) judge(c *scanClass, content []byte) scanOutcome {
 		findings = append(findings, about[i]...)
 	}
 	var from policy.Origin
-	if from.Author, from.Coauthors = stream.AuthorOf(run, content); putOff {
+	from.Author, from.Coauthors = stream.AuthorOf(run, content)
+	if putOff {
 		before = s.decide(c, policy.AtRCPT, from, early, nil)
 	}
 	o := s.decide(c, policy.AtEnd, from, stream.WireFindings(findings, liner.Faults), content)

@@ -50,7 +50,8 @@ func (r *Reader) Sort(ctx context.Context, s *mailfile.Sorter, sources []mailfil
 		return take(kind, name, content)
 	}
 	s.Pass = func() error {
-		if r.count(0); pass == nil {
+		r.count(0)
+		if pass == nil {
 			return nil
 		}
 		return pass()
@@ -107,7 +108,8 @@ func (p *progress) count(size int) {
 	if now.Before(p.next) {
 		return
 	}
-	if p.next = now.Add(progressEvery); p.messages == 1 {
+	p.next = now.Add(progressEvery)
+	if p.messages == 1 {
 		return
 	}
 	if p.flush != nil {

@@ -31,7 +31,8 @@ func (c *Addition) addsStore() bool { return c.addsFolder || len(c.keys) > 0 }
 
 // NewAddition returns nil unless the host has a configuration, and all that is new in the answers can be added to it.
 func NewAddition(h *Host, a Answers, toApply bool) *Addition {
-	if a.recallChange(h, toApply); a.Check() != nil { // NewPlan reports that
+	a.recallChange(h, toApply)
+	if a.Check() != nil { // NewPlan reports that
 		return nil
 	}
 	if first := readAnswers(h.path(ConfigFile)); first != nil && slices.Equal(a.Domains, first.Domains) { // the first command, with more flags
@@ -157,7 +158,8 @@ func (c *Addition) findItems(ctx context.Context, conf *assemble.Loaded) (items 
 			servers = appendNew(servers, string(s.Address))
 		}
 	}
-	if p.findLists(ctx, presets, spare, servers...); len(p.dnsLists) == 0 && len(presets) > 0 && len(presets) == len(p.answers.listPresets()) {
+	p.findLists(ctx, presets, spare, servers...)
+	if len(p.dnsLists) == 0 && len(presets) > 0 && len(presets) == len(p.answers.listPresets()) {
 		p.failf("None of these DNS lists answers.")
 	}
 	for _, preset := range p.dnsLists {

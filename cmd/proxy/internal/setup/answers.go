@@ -154,7 +154,8 @@ func parseStore(text string) (string, error) {
 }
 
 func parseIdentity(text string) (string, error) {
-	if text = strings.ToLower(text); slices.Contains([]string{noIdentity, xclient, proxyV1, proxyV2}, text) {
+	text = strings.ToLower(text)
+	if slices.Contains([]string{noIdentity, xclient, proxyV1, proxyV2}, text) {
 		return text, nil
 	}
 	return "", errors.New("want proxy_v2, proxy_v1, xclient or none")
@@ -328,7 +329,8 @@ func (d *dialog) ask(answer *string, question, usual string) error {
 		fmt.Fprint(d.out, prompt)
 		more := d.in.Scan()
 		if !more {
-			if fmt.Fprintln(d.out); d.isBrief {
+			fmt.Fprintln(d.out)
+			if d.isBrief {
 				d.out = io.Discard
 			}
 		}
@@ -345,7 +347,8 @@ func (d *dialog) ask(answer *string, question, usual string) error {
 		if text == "" {
 			continue
 		}
-		if *answer, wrong = f.parse(text); wrong == nil {
+		*answer, wrong = f.parse(text)
+		if wrong == nil {
 			return nil
 		}
 		fmt.Fprintf(d.out, "That answer is not valid: %v.\n", wrong)

@@ -76,7 +76,8 @@ func (c doveconf) findJunk() (prefix string, folders []string) {
 			folders = append(folders, prefix+name)
 		}
 	}
-	if folders = appendNew(folders, others...); len(folders) == 0 {
+	folders = appendNew(folders, others...)
+	if len(folders) == 0 {
 		folders = []string{prefix + "Junk"}
 	}
 	return prefix, folders

@@ -235,7 +235,8 @@ func (d *dovecot) listCommands() []string {
 	for _, script := range []string{"junk", "spam", "ham"} { // given a folder, sievec would succeed despite errors
 		commands = append(commands, "sievec -c "+dovecotMain+" "+d.scripts+"/"+script+".sieve")
 	}
-	if commands = append(commands, reloadDovecot); d.takesLocal {
+	commands = append(commands, reloadDovecot)
+	if d.takesLocal {
 		commands = append(commands, "postconf -e mailbox_command_maps="+deliveryTable, reloadPostfix)
 	}
 	return commands

@@ -97,7 +97,8 @@ func (c *LLMChange) Apply(ctx context.Context, out io.Writer) error {
 		}
 	}
 	fmt.Fprintln(out, c.describe())
-	if fmt.Fprintln(out, describeReload(isRunning)); c.isOn() {
+	fmt.Fprintln(out, describeReload(isRunning))
+	if c.isOn() {
 		fmt.Fprintln(out, `"sluice setup --llm-url no --apply" turns it off.`)
 	}
 	return nil
@@ -270,7 +271,8 @@ func (c *LLMChange) write(ctx context.Context, w *writer, out io.Writer) error {
 		if err != nil {
 			return fmt.Errorf("test the language model: %w", err)
 		}
-		if result.Print(out); !result.IsUsable() {
+		result.Print(out)
+		if !result.IsUsable() {
 			return errors.New("the language model has not passed its test. " + c.advise(result))
 		}
 	}

@@ -41,14 +41,16 @@ func parseLLMModel(text string) (string, error) {
 }
 
 func parseLLMSend(text string) (string, error) {
-	if text = strings.ToLower(text); text != "text" && text != "header" {
+	text = strings.ToLower(text)
+	if text != "text" && text != "header" {
 		return "", errors.New("want text or header")
 	}
 	return text, nil
 }
 
 func parseLLMRead(text string) (string, error) {
-	if text = strings.ToLower(text); text != "strangers" && text != "regulars" {
+	text = strings.ToLower(text)
+	if text != "strangers" && text != "regulars" {
 		return "", errors.New("want strangers or regulars")
 	}
 	return text, nil

@@ -236,7 +236,8 @@ func (p *Plan) findHostname(ctx context.Context, own []string) {
 		}
 	}
 	for _, name := range append(names, p.host.Name) {
-		if p.hostname, _ = parseDomain(name); p.hostname != "" {
+		p.hostname, _ = parseDomain(name)
+		if p.hostname != "" {
 			return
 		}
 	}

@@ -32,7 +32,8 @@ func editLLM(text string, settings []setting) (string, error) {
 		if old, has := want[s.key]; old == s.value || !has && s.value == "" {
 			continue
 		}
-		if want[s.key] = s.value; s.value == "" {
+		want[s.key] = s.value
+		if s.value == "" {
 			delete(want, s.key)
 		}
 		text = editSetting(text, s)
@@ -222,7 +223,8 @@ func insertValue(text string, item listItem, isList bool) (string, error) {
 	}
 	parent, key := want, cmp.Or(item.key, item.section)
 	if item.key != "" {
-		if parent, _ = want[item.section].(map[string]any); parent == nil {
+		parent, _ = want[item.section].(map[string]any)
+		if parent == nil {
 			parent = map[string]any{}
 			want[item.section] = parent
 		}

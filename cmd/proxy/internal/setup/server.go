@@ -173,7 +173,8 @@ func (s *server) chooseTLS(host string, chain []*x509.Certificate, trusted *x509
 	case err != nil:
 		s.fault = fmt.Sprintf("is from a public CA, but cannot be verified (%q). Check that ca-certificates is installed here. Then %s", err.Error(), manual.Locate(roots.DescribeRemedy(chain)))
 	case leaf.VerifyHostname(host) != nil:
-		if s.TLSName = chooseName(leaf); s.TLSName == "" {
+		s.TLSName = chooseName(leaf)
+		if s.TLSName == "" {
 			s.fault = "has no host name. Get one with a name, or give --server an address that it has"
 		}
 	}

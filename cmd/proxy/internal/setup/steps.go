@@ -61,7 +61,8 @@ func (p *Plan) printOutcome(out io.Writer, o *outcome) {
 		return
 	}
 
-	if head += urgent; o.junk != "" {
+	head += urgent
+	if o.junk != "" {
 		head += "Dovecot now puts tagged spam into Junk, and reports what users move.\n"
 	}
 	var all []string

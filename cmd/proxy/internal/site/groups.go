@@ -58,7 +58,8 @@ func checkGroupFilters(value []byte) error {
 func (e *exporter) addGroup(l *exportedLevel, name string, records map[string][]settings.Record) {
 	tenant := exportedLevel{file: sectionOf(e.file, l.tenant), changed: e.out[l.tenant]}
 	groups := tenant.list("groups")
-	if l.file = findGroup(groups, name); l.file == nil {
+	l.file = findGroup(groups, name)
+	if l.file == nil {
 		e.remarks = append(e.remarks, fmt.Sprintf("Left out: the settings of %q, as there is no such group any more.", l.owner))
 		return
 	}

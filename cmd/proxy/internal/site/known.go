@@ -61,7 +61,8 @@ func (t mailboxTest) judgeMailboxes(ctx context.Context, replyTo func(policy.Mai
 	}
 	var last probeReply
 	for _, m := range known {
-		if last = replyTo(m); last.Class() != 5 {
+		last = replyTo(m)
+		if last.Class() != 5 {
 			return nil
 		}
 	}
@@ -159,7 +160,8 @@ func (t mailboxTest) findDelivered(ctx context.Context) (people []policy.Mailbox
 	for len(found) == 0 && time.Since(began) < probeWait { // outgoing mail can fill whole pages
 		result, _ := t.site.Parts.SearchMail(ctx, query) // it fails only if the request has ended
 		found = t.listRecipients(result.Mail)
-		if query.Next = result.Next; query.Next == "" {
+		query.Next = result.Next
+		if query.Next == "" {
 			break
 		}
 	}

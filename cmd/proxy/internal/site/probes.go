@@ -90,7 +90,8 @@ func (m *probeHistory) takeSession(p probe) bool {
 	time.AfterFunc(sessionSpan, func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if m.sessions[server]--; m.sessions[server] == 0 {
+		m.sessions[server]--
+		if m.sessions[server] == 0 {
 			delete(m.sessions, server)
 		}
 	})
@@ -115,7 +116,8 @@ func (m *probeHistory) add(p probe, r wire.Reply) {
 	time.AfterFunc(refusalSpan, func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if m.of[server] = m.of[server][1:]; len(m.of[server]) == 0 {
+		m.of[server] = m.of[server][1:]
+		if len(m.of[server]) == 0 {
 			delete(m.of, server)
 		}
 	})

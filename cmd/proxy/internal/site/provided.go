@@ -172,7 +172,8 @@ func mergeRules(replace func(*policy.Level)) func(*policy.Level) {
 		replace(level)
 		for name, set := range level.Rules {
 			r := all[name]
-			if r.Score = cmp.Or(set.Score, r.Score); set.Action != nil {
+			r.Score = cmp.Or(set.Score, r.Score)
+			if set.Action != nil {
 				r.Action, r.Route = set.Action, "" // the route went with the former action
 			}
 			all[name] = r
@@ -195,7 +196,8 @@ func (e *exporter) addKeys(l *exportedLevel, records []settings.Record) {
 		var value any
 		_ = json.Unmarshal([]byte(r.Value), &value) // checked when it was saved, also for "${file:"
 		if rule, part, is := ruleset.ParseRuleKey(r.Name); is {
-			if l.editRule(rule)[part] = withWholeNumbers(value); part == "action" {
+			l.editRule(rule)[part] = withWholeNumbers(value)
+			if part == "action" {
 				delete(l.editRule(rule), "route")
 			}
 			continue

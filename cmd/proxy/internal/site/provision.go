@@ -53,7 +53,8 @@ func (s *Site) HasWaitingMail(ctx context.Context, tenant, domain string) (bool,
 	for {
 		page, err := s.Parts.Vault.List(ctx, q)
 		found := len(page.Entries)+page.Damaged+page.KeyMissing > 0
-		if q.Next = page.Next; err != nil || found || q.Next == "" {
+		q.Next = page.Next
+		if err != nil || found || q.Next == "" {
 			return found, err
 		}
 	}

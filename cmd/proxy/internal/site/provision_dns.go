@@ -70,7 +70,8 @@ func checkMX(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, do
 			others = append(others, name)
 		}
 	}
-	if slices.Sort(others); len(others) > 0 && !failed {
+	slices.Sort(others)
+	if len(others) > 0 && !failed {
 		all[0].Note = "The MX records name " + strings.Join(others, ", ") + ". Mail that is sent there is not filtered here."
 	}
 	return all

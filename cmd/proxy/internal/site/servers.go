@@ -142,7 +142,8 @@ func (s *Site) FindTLSFault(ctx context.Context, route *policy.Route, address st
 		return ""
 	}
 	one := *route
-	if one.Servers = slices.DeleteFunc(slices.Clone(one.Servers), func(s policy.Server) bool { return s.Address != address }); len(one.Servers) == 0 {
+	one.Servers = slices.DeleteFunc(slices.Clone(one.Servers), func(s policy.Server) bool { return s.Address != address })
+	if len(one.Servers) == 0 {
 		return ""
 	}
 	if fault, is := errors.AsType[*wire.ReplyError](server.Reach(ctx, &one, "")); is && fault.Reply == wire.ReplyInsecure && fault.Err != nil && ctx.Err() == nil {

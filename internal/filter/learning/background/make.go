@@ -27,7 +27,8 @@ const (
 func Make(written, public []Mail) (string, error) {
 	all := content{Written: written}
 	for _, members := range sortIntoClusters(limitSenders(public, mostOfSender)) {
-		if members = limitSenders(members, 1); len(members) >= leastInCluster {
+		members = limitSenders(members, 1)
+		if len(members) >= leastInCluster {
 			all.Clusters = append(all.Clusters, countFeatures(members))
 		}
 	}
