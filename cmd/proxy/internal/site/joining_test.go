@@ -202,6 +202,21 @@ func TestRemovedMailboxIsLacking(t *testing.T) {
 	})
 }
 
+// These are the manual's steps.
+func TestMovedMailboxIsJoinedWithItsMail(t *testing.T) {
+	withTwoAddresses(t, func(l *life, it string) {
+		l.must(it, "PUT "+listOfX+` {"mailboxes": ["kim@b.test"]}`, nil)
+		l.must(it, "PUT "+listOfX+` {"mailboxes": ["kim@a.test"]}`, nil)
+		l.must(it, joinDomains, nil)
+		l.give(vault.Held, kim2, "third")
+		l.wantList(l.anyPod().signIn(kim), "/quarantine", "first")
+
+		l.must(it, `POST /vault/kim@b.test/pass {"to": "kim@a.test"}`, nil)
+		l.must(it, "POST "+listOfX+` {"add": [{"address": "kim@a.test", "addresses": ["kim@b.test"]}]}`, nil)
+		l.wantList(l.anyPod().signIn(kim), "/quarantine", "first second third")
+	})
+}
+
 func TestMailboxesRemovedBeforeTheAliasAreNamed(t *testing.T) {
 	withTwoAddresses(t, func(l *life, it string) {
 		l.must(it, "POST "+listOfX+` {"add": ["kim@a.test", "kim@b.test", "ann@b.test"]}`, nil)
