@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/tenant/routing"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
@@ -94,7 +95,10 @@ func (d *destination) mayWait(to []wire.Rcpt) []bool {
 	p := d.parcel
 	known := d.spool.recipients.areKnown(p.Tenant, to)
 	for i := range to {
-		known[i] = known[i] && routeOf(p.Policy, p.Tenant, to[i].To) == p.Route
+		// Only the server knows whether a removed mailbox has moved. If its user has left, the spool would bounce the mail.
+		m := policy.Mailbox{Local: to[i].To.Local(), Domain: to[i].To.Domain()}
+		isInDoubt := routing.MayHaveMoved(p.Policy, m) && p.Policy.LacksMailbox(m)
+		known[i] = known[i] && !isInDoubt && routeOf(p.Policy, p.Tenant, to[i].To) == p.Route
 	}
 	return known
 }

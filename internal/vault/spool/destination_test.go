@@ -40,6 +40,11 @@ type rig struct {
 }
 
 func startRig(t *testing.T, change func(*policy.Route)) *rig {
+	return startRigWith(t, policy.Settings{Aliases: map[string]string{"head@y.test": "listed@y.test"}}, change)
+}
+
+// startRigWith adds the routes to some settings.
+func startRigWith(t *testing.T, settings policy.Settings, change func(*policy.Route)) *rig {
 	t.Parallel()
 	r := &rig{T: t, store: storetest.NewFaulty("a")}
 	r.up = &smtptest.Server{Extensions: []string{"PIPELINING", "8BITMIME", "DSN", "CHUNKING"}, Hook: func(c smtptest.Command) smtptest.Answer {
@@ -61,8 +66,9 @@ func startRig(t *testing.T, change func(*policy.Route)) *rig {
 	if change != nil {
 		change(&routes[0])
 	}
+	settings.Routes = routes
 	setup := stream.Setup{
-		Hostname: "mx.test", Policy: must(policy.New(policy.Settings{Routes: routes, Aliases: map[string]string{"head@y.test": "listed@y.test"}})),
+		Hostname: "mx.test", Policy: must(policy.New(settings)),
 		Wrap: func(p *stream.Parcel, server stream.Destination) stream.Destination { return r.spool.Wrap(p, server) },
 	}.WithDefaults()
 	pod := cluster.New(cluster.Config{})
