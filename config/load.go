@@ -91,10 +91,7 @@ func Load(s Source, m *Modules) (*File, Problems) {
 		return l, l.finish()
 	}
 	l.addFolders(tree)
-	l.moveRenamed(tree)
-	l.section(tree, root, "")
-	l.environment(s.Environ, root)
-	l.flags(s.Flags, root)
+	l.decode(tree, s, root)
 	l.applyPresets()
 	l.checkFolders()
 	l.expandDomainFiles()
@@ -104,6 +101,14 @@ func Load(s Source, m *Modules) (*File, Problems) {
 	}
 	l.setHashes()
 	return l, l.finish()
+}
+
+// decode sets root from the file's tree, and then from the places that override it.
+func (l *File) decode(tree *node, s Source, root reflect.Value) {
+	l.moveRenamed(tree)
+	l.section(tree, root, "")
+	l.environment(s.Environ, root)
+	l.flags(s.Flags, root)
 }
 
 func (s Source) text() ([]byte, error) {

@@ -13,10 +13,8 @@ var tenantVariable = regexp.MustCompile(`(?i)^SLUICE__?(TENANTS|ROUTES)__`)
 // those, and would report false errors without them.
 func (l *File) decodeTopLevel(tree *node, s Source, root reflect.Value) {
 	tree.pairs = slices.DeleteFunc(tree.pairs, func(p pair) bool { return p.key == "tenants" || p.key == "routes" })
-	l.moveRenamed(tree)
-	l.section(tree, root, "")
-	l.environment(slices.DeleteFunc(slices.Clone(s.Environ), tenantVariable.MatchString), root)
-	l.flags(s.Flags, root)
+	s.Environ = slices.DeleteFunc(slices.Clone(s.Environ), tenantVariable.MatchString)
+	l.decode(tree, s, root)
 	l.checkListeners() // which names them for the next check
 	l.checkSockets()
 	l.setHashes()
