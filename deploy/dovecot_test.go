@@ -284,7 +284,7 @@ func (d *debian) wantDovecot(before string) {
 // wantQuietDovecot looks for errors since the boot. A shutdown ends Dovecot's processes in any order, which some of them log.
 func (d *debian) wantQuietDovecot() {
 	d.t.Helper()
-	lines := d.run("journalctl --sync; journalctl --boot -t dovecot -o cat | grep -E 'Error|Fatal|Panic' || :")
+	lines := d.run("journalctl --sync; journalctl --boot -t dovecot -o cat 2>&1 | grep -E 'Error|Fatal|Panic' || :")
 	// QUIRK: Dovecot 2.3 allows 5 ms to connect to a script, also if its own process waits for a core meanwhile.
 	// No setting changes that. Among hundreds of moves it happens, and leaves these three lines.
 	const timedOut = "Connection timed out (> 5 msecs)"

@@ -43,7 +43,7 @@ func liveThroughUpgrade(t *testing.T) {
 	w.awaitMail(sent[quarantined])
 	w.want(w.sendNew(batch[gtube].letter), "550 5.7.1")
 	w.checkSigning()
-	if lines := w.run(`journalctl -t sluice -o cat | grep -i '"level":"error"' || :`); lines != "" {
+	if lines := w.run(`journalctl -t sluice -o cat 2>&1 | grep -i '"level":"error"' || :`); lines != "" {
 		t.Error("errors in the log:\n", lines)
 	}
 }

@@ -726,7 +726,7 @@ func (w *week) checkSigning() {
 
 func (d *debian) checkNoBounce() {
 	d.t.Helper()
-	if lines := d.run("journalctl -u 'postfix*' -o cat | grep status=bounced || :"); lines != "" {
+	if lines := d.run("journalctl -u 'postfix*' -o cat 2>&1 | grep status=bounced || :"); lines != "" {
 		d.t.Fatal("mail has bounced:\n", lines)
 	}
 }
