@@ -70,10 +70,11 @@ var shownActions = map[string]struct{ admin, helpdesk, operator, userPage, userS
 		userPage: "For me*, Write to the sender, Copy the text, Report as spam, Not spam, Block this sender",
 	},
 	"unproven": {
-		admin:    "Allow this sender from this network, Answer the sender",
+		admin:    "Report as spam*, Allow this sender from this network",
 		userPage: "For me, Write to the sender, Copy the text, Report as spam, Not spam, Block this sender",
 	},
-	"virus": {admin: "Answer the sender", userPage: "Report as spam, Not spam, Block this sender"},
+	"virus":       {admin: "Report as spam*", userPage: "Report as spam, Not spam, Block this sender"},
+	"unscannable": {admin: "Answer the sender", userPage: "Report as spam, Not spam, Block this sender"},
 	"banned-file": {
 		admin: "Answer the sender", operator: "Accept such files from this sender, Answer the sender",
 		userPage: "Report as spam, Not spam, Block this sender",

@@ -192,6 +192,7 @@ func (m *stateMaker) addRejected() {
 	m.arrive("rejected", "rejected", scoreFor(policy.Reject, 16))
 	m.arrive("unproven", "rejected", scoreFor(policy.Reject, 11), imitateBrand)
 	m.arrive("virus", "rejected", stopByRule(policy.Reject, lateVirus))
+	m.arrive("unscannable", "rejected", stopByRule(policy.Reject, "antivirus.unscannable"))
 	m.arrive("banned-file", "rejected", stopByRule(policy.Reject, web.FileTypeRule))
 	m.arrive("campaign", "rejected", stopByRule(policy.Reject, "fuzzy.campaign"), func(o *tracking.Outcome) {
 		o.Findings = []tracking.Finding{{Module: "fuzzy", Rule: "fuzzy.campaign", Detail: fingerprint.ID(6).String()}}

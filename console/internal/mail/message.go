@@ -146,7 +146,9 @@ func (m *messageView) mayBePhishing() bool {
 func (m *messageView) isDangerous() bool {
 	_, forecastRule := m.outcome.Would()
 	isInfectedInShadow := m.Would != "" && catalog.Find(forecastRule).IsIn(catalog.Antivirus)
-	return m.mayBePhishing() || isInfectedInShadow || slices.ContainsFunc(m.Entries, isInfected)
+	rule := catalog.Find(m.outcome.Rule)
+	isRejectedVirus := m.outcome.Ending() == tracking.Refused && rule.IsIn(catalog.Antivirus) && rule.Has(catalog.Convicts)
+	return m.mayBePhishing() || isInfectedInShadow || isRejectedVirus || slices.ContainsFunc(m.Entries, isInfected)
 }
 
 // isInfected reports whether a virus scanner has found something, when the message came or later.

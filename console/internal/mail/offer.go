@@ -11,7 +11,7 @@ import (
 // An offer has all that a reader is offered for a message, in the order in which its view shows it.
 type offer struct {
 	Main, More []*action
-	IsMoreOpen bool // it has the answer whose language the reader has just chosen
+	IsMoreOpen bool // it has an answer that IsWanted
 	// Sender has the changes of lists, which staff find folded under SenderFold.
 	Sender     []*action
 	SenderFold string
@@ -40,7 +40,7 @@ func (v *view) ChooseActions(m *messageView) offer {
 		can.decide, can.retry, can.reportFile, can.undo, can.files, can.appeal, can.answer, can.forward), isMain)
 	for _, a := range o.More {
 		a.IsGuarded = len(a.Customers) > 0
-		o.IsMoreOpen = o.IsMoreOpen || a == can.answer && v.Asked("answer") != ""
+		o.IsMoreOpen = o.IsMoreOpen || a == can.answer && a.Answer.IsWanted
 	}
 	if isMain(can.allow) || can.allow == nil {
 		can.allow, o.SenderFold = nil, v.Language().Text("Block")
@@ -108,6 +108,8 @@ func chooseMain(m *messageView, can possible) []*action {
 		return slices.Compact(gather(can.spam.fill(), correction))
 	case m.Attempt.Verdict == spooled: // it comes without a remedy
 		return gather(correction, can.answer.fold())
+	case needsReport && m.Attempt.HasEnding(tracking.Refused): // an honest sender with a broken SPF record needs the remedy
+		return gather(can.spam.fill(), chooseRemedy(m, can))
 	case isStopped && m.Attempt.hasArrived():
 		return gather(cmp.Or(chooseRemedy(m, can), correction), can.answer.fold())
 	case isStopped:
@@ -130,7 +132,7 @@ func chooseRemedy(m *messageView, can possible) (chosen *action) {
 	case len(m.Story.Causes) > 0 && m.Would == "" && m.Judged == nil: // "Not spam" ends the reports that have stopped it
 		chosen = can.ham
 	}
-	if m.mayBePhishing() {
+	if m.isDangerous() {
 		return chosen
 	}
 	return chosen.fill()
