@@ -343,8 +343,12 @@ func (v *view) needsAnswer(s *story, hasException bool) bool {
 
 func (v *view) makeAnswer(s *story) *action {
 	a := &action{Title: v.Language().Text("Answer the sender"), Answer: new(v.answerTo(s))}
-	if len(s.Remedies) > 0 {
+	switch {
+	case len(s.Remedies) == 0:
+	case slices.ContainsFunc(v.pages.listAllowable(s.Outcome), v.isAllowedByNow):
 		a.addNote("Refused messages are not stored here. Ask the sender to send it again.", "")
+	default:
+		a.addNote("Refused messages are not stored here.", "")
 	}
 	return a
 }

@@ -86,9 +86,15 @@ func (v *view) ExplainLists(s *story) (all []remedy.Sentence) {
 // warn says who else could use the entry, or is "".
 func (r Remedy) warn() string { return remedy.Warn(r.Entry) }
 
-// isMistake reports whether the answer to the sender takes the blame. One that fails its own DMARC is told how to mend that.
+// isMistake reports whether the API's answer to the sender takes the blame. A portal may fetch it before it allows the
+// sender. One that fails its own DMARC is told how to mend that.
 func (s *story) isMistake() bool {
-	return len(s.Remedies) > 0 && (s.Outcome.Proof != policy.Forged || s.Saved != nil)
+	return len(s.Remedies) > 0 && s.Outcome.Proof != policy.Forged
+}
+
+// isAllowedByNow reports whether an entry covers a message for a recipient whose lists the reader may know of.
+func (v *view) isAllowedByNow(one remedy.Case) bool {
+	return one.Listing() == policy.Allowed && v.pages.rights.Over(v.Call.Who, one.Mailbox) != web.Nobody
 }
 
 // WhoSent says who has sent the message.

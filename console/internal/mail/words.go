@@ -12,6 +12,7 @@ import (
 	"sluice/internal/mail/bounce"
 	"sluice/internal/ui/account"
 	"sluice/internal/ui/language"
+	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/stream/wire"
 	"sluice/tracking"
@@ -126,11 +127,13 @@ func (s *story) Then() string {
 	return "Its sender was told."
 }
 
-// answerIn returns a text that staff can send to the sender. remedied: staff can allow the sender.
-func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, k course, remedied bool) string {
+// answerIn returns a text that staff can send to the sender. Of the recipients for whom an allow entry would help, isAllowed
+// chooses those for whom it says that the sender has one.
+func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, k course, isAllowed func(remedy.Case) bool) string {
 	var texts []string
 	whom := map[string][]string{} // by text
 	byPart := map[*tracking.Outcome]string{}
+	allowed := map[string]string{} // replaces the text of its part, by address
 	when := web.DateWithZone(l, o.Time.In(cmp.Or(c.setup.Tenant(o.Tenant).Zone, time.UTC)))
 	for n, to := range MessageOf(o).To {
 		part := to.part
@@ -139,9 +142,14 @@ func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, k course, re
 			part = last
 		}
 		if byPart[part] == "" {
-			byPart[part] = answerPart(l, part, when, remedied && len(c.listAllowable(part)) > 0)
+			byPart[part] = answerPart(l, part, when, false)
+			for _, one := range c.listAllowable(part) {
+				if isAllowed(one) {
+					allowed[one.Recipient()] = answerPart(l, part, when, true)
+				}
+			}
 		}
-		text := byPart[part]
+		text := cmp.Or(allowed[o.To[n].Address], byPart[part])
 		if whom[text] == nil {
 			texts = append(texts, text)
 		}
@@ -260,7 +268,7 @@ type answerText struct {
 func (v *view) answerTo(s *story) answerText {
 	l := v.answerLanguage()
 	return answerText{
-		Code: l.Code, Subject: l.Text("Your message"), Text: v.pages.answerIn(l, s.Outcome, s.course, s.isMistake()),
+		Code: l.Code, Subject: l.Text("Your message"), Text: v.pages.answerIn(l, s.Outcome, s.course, v.isAllowedByNow),
 		To: s.Sender(), Others: v.LinkLanguages("answer", l), IsWanted: v.Asked("answer") != "" || s.Saved != nil,
 	}
 }

@@ -117,6 +117,9 @@ func (a Adviser) Cases(o *tracking.Outcome) (all []Case) {
 	return all
 }
 
+// Recipient returns the address as the outcome has it.
+func (c Case) Recipient() string { return c.outcome.To[c.place].Address }
+
 // ListStopped returns the Cases of the recipients for whom a message IsStopped, except those who only wait for their turn.
 func (a Adviser) ListStopped(o *tracking.Outcome) []Case {
 	return slices.DeleteFunc(a.Cases(o), func(c Case) bool {

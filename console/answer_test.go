@@ -1,0 +1,66 @@
+package console
+
+import (
+	"strings"
+	"testing"
+
+	"sluice/policy"
+	"sluice/tracking"
+)
+
+const (
+	saysAllowed  = "We have allowed your address"
+	saysRejected = "was not accepted"
+	asksToResend = "Ask the sender to send it again"
+)
+
+func TestAnswerSaysAllowedOnlyWhileAnEntryCoversTheMessage(t *testing.T) {
+	w := newJudgingSite(t).w
+	m := &stateMaker{stocked: &stocked{world: w}}
+	m.arrive("rejected", "rejected", scoreFor(policy.Reject, 16))
+	rejected, ops := m.all[0], w.as("operator", "")
+	for _, step := range []struct {
+		owner, change string
+		isAllowed     bool
+	}{
+		{"tom@school.test", `{"add":{"allow":["info@rejected.test"]}}`, false},
+		{"school.test", `{"add":{"allow":["info@rejected.test 192.0.2.0/24"]}}`, false}, // it came from another network
+		{"school.test", `{"add":{"allow":["info@rejected.test"]}}`, true},
+		{ann, `{"add":{"block":["info@rejected.test"]}}`, false},
+		{ann, `{"remove":{"block":["info@rejected.test"]}}`, true},
+		{"school.test", `{"remove":{"allow":["info@rejected.test"]}}`, false},
+	} {
+		if answer := ops.send("POST", "/lists/"+step.owner, step.change); answer.Code != 200 {
+			t.Fatalf("%+v: %s", step, answer.Body)
+		}
+		for _, who := range []string{ann, "help@school.test"} {
+			for place, path := range rejected.listViews(who != ann) {
+				words := readText(findView(t, text(w.as("user", who).get(path))))
+				for sentence, want := range map[string]bool{saysAllowed: step.isAllowed, asksToResend: step.isAllowed, saysRejected: !step.isAllowed} {
+					if strings.Contains(words, sentence) != want {
+						t.Errorf("%+v, %s, %s: has %q: %t", step, who, place, sentence, !want)
+					}
+				}
+			}
+		}
+		// A portal may fetch the text before it allows the sender.
+		if got := answerOf[struct{ Answer string }](t, ops, "/mail/"+rejected.id).Answer; !strings.Contains(got, saysAllowed) {
+			t.Errorf("%+v: the API's answer is %q", step, got)
+		}
+	}
+}
+
+func TestAnswerNamesTheRecipientsWhoHaveAllowedTheSender(t *testing.T) {
+	m := &stateMaker{stocked: newStocked(t)}
+	o := m.arrive("two", "rejected", scoreFor(policy.Reject, 16), addRecipient("tom@school.test", func(*tracking.Recipient) {}))
+	it := m.as("user", "it@school.test")
+	it.press("/mail/"+o.ID, "owner", "tom@school.test")
+	wantInOrder(t, readText(findView(t, text(it.get("/mail/"+o.ID)))), "Hello, To "+ann, saysRejected, "To tom@school.test", saysAllowed)
+}
+
+func TestFoldedAnswerOpensOnceTheSenderIsAllowed(t *testing.T) {
+	w, states := fillStates(t)
+	page := text(w.as("user", "it@school.test").press("/mail/"+findState(states, "unproven").id, "owner", ann))
+	wantInOrder(t, strings.Join(listShown(findView(t, page)), ", "), "Report as spam*", "Write to the sender")
+	wantTexts(t, page, []string{saysAllowed})
+}
