@@ -247,8 +247,12 @@ func TestViewsKeepOneOrderAndOnlyOneHasContent(t *testing.T) {
 	views := findState(states, "phishing").listViews(true)
 	for _, place := range []string{"pane", "quarantine-pane", "page", "stored"} {
 		page := text(it.get(views[place]))
+		middle := []string{ann, "Why 11 points", "Allow or block", "Content"}
+		if strings.HasSuffix(place, "pane") {
+			middle = []string{ann, "More", "Show text, links, files and header Reading is recorded. Why 11 points", "Allow or block"}
+		}
 		wantInOrder(t, readText(findView(t, page)),
-			"A message that is phishing", "Quarantined", "Report as spam", "affects "+ann, "Why 11 points", "Allow or block", "Content", "What happened")
+			slices.Concat([]string{"A message that is phishing", "Quarantined", "Report as spam", "affects "}, middle, []string{"What happened"})...)
 		wantTexts(t, page, []string{"Times are in"})
 		isRead := place == "stored"
 		if strings.Contains(page, lighthouse) != isRead || (len(w.book.Of(ann, settings.Read)) > 0) != isRead {
