@@ -21,6 +21,25 @@ func TestOutageIsMarked(t *testing.T) {
 	wantOnPage(t, text(ops.get("/status")), mark, `<h1 class="bad">Mail is bouncing`, "Reachable")
 }
 
+func TestMenuCountsTheProblemsThatNeedAttention(t *testing.T) {
+	w := newWorld(t)
+	site, ops := w.ail(), w.as("operator", "")
+	for _, step := range []struct {
+		added problem.Problem
+		want  string
+	}{
+		{problem.Problem{Code: "a", Severity: problem.Advice}, "Status sluice console"},
+		{problem.Problem{Code: "b", Severity: problem.Warning}, "Status 1 problem needs attention sluice console"},
+		{problem.Problem{Code: "c", Severity: problem.Critical, Cause: "b "}, "Status 1 problem needs attention sluice console"},
+		{problem.Problem{Code: "d", Severity: problem.Critical}, "Status 2 problems need attention sluice console"},
+		{problem.Problem{Code: "e", Severity: problem.Waiting, Since: noon}, "Status Outage sluice console"},
+	} {
+		site.ofSite = append(site.ofSite, step.added)
+		wantInOrder(t, readText(findView(t, text(ops.get("/mail"))).Parent.Parent), step.want)
+	}
+	wantTexts(t, text(w.as("user", "it@school.test").get("/mail")), nil, "Outage", "attention")
+}
+
 func TestOverviewNamesStaffAndAMissingScanner(t *testing.T) {
 	w := newWorld(t)
 	counter := stats.New(stats.Config{Now: w.now})

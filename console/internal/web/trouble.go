@@ -68,9 +68,19 @@ func (v *View) Outage() *Note {
 	return nil
 }
 
-// MarksOutage reports whether an item of the menu is Status, and mail is held up. It asks no pod.
-func (v *View) MarksOutage(item NavItem) bool {
-	return item.Name == "Status" && !problem.WaitingSince(v.server.rights.ProblemsFor(v.Call.Who)).IsZero()
+// A mark stands beside Status in the menu.
+type mark struct {
+	Outage bool // mail is held up
+	Faults int  // how many problems need attention
+}
+
+// MarkFor returns the mark of an item of the menu, which is zero for all but Status. It asks no pod.
+func (v *View) MarkFor(item NavItem) mark {
+	if item.Name != "Status" {
+		return mark{}
+	}
+	all := v.server.rights.ProblemsFor(v.Call.Who)
+	return mark{Outage: !problem.WaitingSince(all).IsZero(), Faults: problem.CountFaults(all)}
 }
 
 // Since returns when a problem began. Unlike When it is English on every page, as problems are.
