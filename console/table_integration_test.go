@@ -140,3 +140,59 @@ func TestTablePagesInChromium(t *testing.T) {
 		w.lookAt(t, all, func(scheme string, width int64) bool { return (scheme == "light") == (width == 320) == (odd == "") })
 	}
 }
+
+// addLongTexts adds a message whose name and subject have 300 characters, and returns its id.
+func (w *world) addLongTexts() string {
+	o := outcome(0, "4F4HGT0NQ0Y9B.1", "delivered", "bo@new.test", ann)
+	o.HeaderFrom, o.Subject = strings.Repeat("WWWW ", 60), strings.Repeat("W", 300)
+	w.ring.Add(o)
+	return o.ID
+}
+
+func TestListBesideAMessageInChromium(t *testing.T) {
+	w := newWorld(t)
+	w.fillDay()
+	w.serve()
+	ctx := browse(t)
+	const listColumns = `[...document.querySelector(".rows tbody tr").cells].map(c => c.offsetLeft + "+" + c.offsetWidth).join()`
+	w.visit(t, ctx, 1440, 900, "/mail")
+	typeKeys(t, ctx, "j")
+	before := see[string](t, ctx, listColumns)
+	w.visit(t, ctx, 1440, 900, "/mail?open="+w.addLongTexts())
+	if after := see[string](t, ctx, listColumns); after != before {
+		t.Errorf("a sender's text has moved the columns from %s to %s", before, after)
+	}
+	const listHeadings = `[...document.querySelectorAll(".rows th :is(a, span)")].filter(h => h.offsetWidth > 1).
+		sort((a, b) => a.getBoundingClientRect().left - b.getBoundingClientRect().left).map(h => h.innerText).join()`
+	if got := see[string](t, ctx, listHeadings); got != "Message,Recipient and reason,Time,Score" {
+		t.Errorf("the headings: %s", got)
+	}
+	if !see[bool](t, ctx, `document.querySelector(".rows thead").offsetHeight < document.querySelector("#open").offsetHeight * .75`) {
+		t.Error("the headings take two rows")
+	}
+	if got := see[string](t, ctx, `document.querySelector("#open .from b").innerText`); got != "new.test" {
+		t.Errorf("the stressed domain: %q", got)
+	}
+}
+
+func TestLongNameEndsInAnEllipsisInChromium(t *testing.T) {
+	w := newWorld(t)
+	id := w.addLongTexts()
+	w.serve()
+	ctx := browse(t)
+	// A browser draws the ellipsis only for text that overflows the cell's own line.
+	const endsInEllipsis = `(name => {
+		const cell = name.closest("td"), style = getComputedStyle(cell);
+		return style.textOverflow === "ellipsis" && name.parentNode === cell && getComputedStyle(name).display === "inline" &&
+			name.getBoundingClientRect().height < 20 && cell.scrollWidth > cell.clientWidth;
+	})(document.querySelector(".rows .name"))`
+	for _, c := range []struct {
+		width int64
+		path  string
+	}{{1440, "/mail"}, {1440, "/mail?open=" + id}, {390, "/mail"}} {
+		w.visit(t, ctx, c.width, 900, c.path)
+		if !see[bool](t, ctx, endsInEllipsis) || see[bool](t, ctx, `document.documentElement.scrollWidth > innerWidth`) {
+			t.Errorf("%s at %d: the name is cut off, or widens the page", c.path, c.width)
+		}
+	}
+}

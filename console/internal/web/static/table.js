@@ -59,6 +59,15 @@
     if (changed.length && find("#all")) find("#all").checked = false;
   }
 
+  // The server sends an address in one piece, so that a script which reads the page finds it.
+  function stressDomains() {
+    for (const from of desk.querySelectorAll(".from:not(:has(b))")) {
+      const domain = from.firstChild.splitText(from.textContent.lastIndexOf("@") + 1);
+      from.appendChild(document.createElement("b")).append(domain);
+    }
+  }
+  stressDomains();
+
   // markOpen does to the page what the server does for a URL with an open row.
   function markOpen(row) {
     for (const other of listRows()) ["id", "aria-current"].forEach((name) => other.removeAttribute(name));
@@ -66,6 +75,7 @@
     history.replaceState(null, "", makeURL(row));
     for (const form of document.querySelectorAll("[data-stays]")) form.action = makeURL(row);
     if (!row) return;
+    stressDomains();
     Object.assign(row, { id: "open", ariaCurrent: "true" });
     find("#place").textContent = `${listRows().indexOf(row) + 1} / ${listRows().length}`;
     for (const form of panel.querySelectorAll("[data-moves]")) form.action = makeURL(findNeighbour(1) ?? row);
