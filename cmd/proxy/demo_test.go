@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"html"
 	"io"
 	"net"
 	"net/http"
@@ -107,12 +108,9 @@ func TestDemoFiles(t *testing.T) {
 	}
 }
 
-// Ann finds her held mail in a digest, and has it delivered by one form, without a sign-in.
-// Opening the form changes nothing.
-func TestDemoInbox(t *testing.T) {
-	smtptest.Long(t)
+// startDemo returns the URL of Ann's inbox, and the link that signs the operator in.
+func startDemo(t *testing.T) (inbox, link string) {
 	p := start(t, nil, "demo", "--listen", "127.0.0.1:0")
-	inbox, link := "", ""
 	for inbox == "" {
 		select {
 		case line := <-p.other:
@@ -122,6 +120,14 @@ func TestDemoInbox(t *testing.T) {
 			t.Fatal("the demo prints no inbox")
 		}
 	}
+	return inbox, link
+}
+
+// Ann finds her held mail in a digest, and has it delivered by one form, without a sign-in.
+// Opening the form changes nothing.
+func TestDemoInbox(t *testing.T) {
+	smtptest.Long(t)
+	inbox, link := startDemo(t)
 	jar, _ := cookiejar.New(nil) // it cannot fail
 	browser := http.Client{Jar: jar}
 	read := func(url string) string {
@@ -145,7 +151,7 @@ func TestDemoInbox(t *testing.T) {
 		t.Errorf("Status lacks the suspended sender, or shows the demo's test of relaying:\n%s", page)
 	}
 	browser.Jar = nil
-	deliver := regexp.MustCompile(`<a href="(http://[^"]+/q/[^"]+)">Deliver</a>`).FindStringSubmatch(read(inbox))
+	deliver := regexp.MustCompile(`<a href="(http://[^"]+/q/[^"]+)"[^>]*>Deliver</a>`).FindStringSubmatch(html.UnescapeString(read(inbox)))
 	if deliver == nil {
 		t.Fatalf("no digest in\n%s", read(inbox))
 	}

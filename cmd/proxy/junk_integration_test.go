@@ -122,18 +122,24 @@ func (s *waveSite) paste(line string) string {
 	return out.String()
 }
 
-// clickThrough opens a message in Mail, reports its copies, blocks their senders, and returns the command on that page.
-func (s *waveSite) clickThrough(id string) (command string) {
-	t := s.t
+// browse returns the context of a Chromium that reaches only 127.0.0.1.
+func browse(t testing.TB) context.Context {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(smtptest.NeedPeer(t, "chromium")), chromedp.WindowSize(1280, 900),
 		chromedp.Flag("disable-component-update", true), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
 		chromedp.NoSandbox, chromedp.Flag("force-prefers-reduced-motion", true), chromedp.WSURLReadTimeout(smtptest.Patience))
 	ctx, cancel := chromedp.NewExecAllocator(t.Context(), options...)
-	defer cancel()
+	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewContext(ctx)
-	defer cancel()
+	t.Cleanup(cancel)
 	ctx, cancel = context.WithTimeout(ctx, smtptest.Patience)
-	defer cancel()
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// clickThrough opens a message in Mail, reports its copies, blocks their senders, and returns the command on that page.
+func (s *waveSite) clickThrough(id string) (command string) {
+	t := s.t
+	ctx := browse(t)
 	// click presses what a selector finds, and waits until the page has what a second one finds.
 	click := func(name, selector, then string) {
 		t.Helper()

@@ -2,6 +2,8 @@ package demo
 
 import (
 	"cmp"
+	"crypto/rand"
+	"fmt"
 	"html/template"
 	"io"
 	"net/http"
@@ -30,6 +32,7 @@ const (
 type demoLetter struct {
 	From, Subject string
 	Text          template.HTML
+	Page          string // the HTML of a digest, which stands in for Text
 	Time          time.Time
 }
 
@@ -58,15 +61,38 @@ func readDemoLetter(message string) demoLetter {
 		return `<a href="` + m[2] + `">` + cmp.Or(m[1], m[2]) + `</a>`
 	})
 	l.Text = template.HTML(strings.ReplaceAll(plain, "\n", "<br>"))
+	if strings.HasPrefix(r.Header.Get("List-Id"), "<digest.") {
+		l.Page = readDigestPage(r)
+	}
 	return l
 }
 
+// readDigestPage returns the HTML that follows a digest's text, with links that leave its frame. It returns "" if that is cut off.
+func readDigestPage(r *mail.Reader) string {
+	part, err := r.NextPart()
+	if err != nil {
+		return ""
+	}
+	page, err := io.ReadAll(part.Body)
+	if err != nil {
+		return ""
+	}
+	return strings.Replace(string(page), "<head>", `<head><base target="_top">`, 1)
+}
+
+// demoInboxPage loads itself again only when mail has come, as a frame would blink and lose its place.
 var demoInboxPage = template.Must(template.New("").Parse(`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">
-<meta http-equiv="refresh" content="3">
+<noscript><meta http-equiv="refresh" content="3"></noscript>
+<script nonce="{{.Nonce}}">
+setInterval(async () => {
+  const answer = await fetch(location.href, { method: "HEAD" }).catch(() => null);
+  if (answer && answer.headers.get("ETag") !== {{.Version}}) location.reload();
+}, 1000);
+</script>
 <title>Ann’s inbox</title>
 <link rel="icon" href="{{.Mark}}">
 <link rel="stylesheet" href="{{.Style}}">
@@ -82,7 +108,9 @@ var demoInboxPage = template.Must(template.New("").Parse(`<!doctype html>
 {{range .Letters}}<article class="letter">
 <p><b>{{.From}}</b><br>{{.Time.Format "15:04:05"}}</p>
 <h2>{{.Subject}}</h2>
-<p>{{.Text}}</p>
+{{if .Page}}<iframe title="{{.Subject}}" sandbox="allow-top-navigation-by-user-activation" srcdoc="{{.Page}}"
+  style="width: 100%; height: 28rem; border: 0"></iframe>
+{{else}}<p>{{.Text}}</p>{{end}}
 </article>{{else}}<p>Nothing yet.</p>{{end}}
 </main>
 </body>
@@ -95,7 +123,16 @@ func (s *Server) ServeInbox(w http.ResponseWriter, _ *http.Request) {
 	letters := slices.Clone(s.forAnn)
 	s.mu.Unlock()
 	slices.Reverse(letters)
+	version, nonce := `"empty"`, rand.Text()
+	if len(letters) > 0 {
+		version = fmt.Sprintf(`"%d"`, letters[0].Time.UnixNano())
+	}
+	w.Header().Set("ETag", version)
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src 'self'; frame-ancestors 'none'")
-	_ = demoInboxPage.Execute(w, map[string]any{"Style": console.Static("sluice.css"), "Mark": console.Static("mark.svg"), "Letters": letters})
+	// The frame inherits this policy, and mail has its styles inline.
+	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'self' 'unsafe-inline'; img-src 'self'; "+
+		"script-src 'nonce-"+nonce+"'; connect-src 'self'; frame-ancestors 'none'")
+	_ = demoInboxPage.Execute(w, map[string]any{
+		"Style": console.Static("sluice.css"), "Mark": console.Static("mark.svg"), "Letters": letters, "Version": version, "Nonce": nonce,
+	})
 }
