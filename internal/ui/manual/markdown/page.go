@@ -22,9 +22,10 @@ type Page struct {
 	Title    string
 	Sections []*Section // in the page's order
 
-	files  fs.FS
-	source []byte
-	tree   ast.Node
+	files       fs.FS
+	source      []byte
+	tree        ast.Node
+	hiddenWords map[ast.Node]string // by the node that has replaced their comment
 }
 
 // Read parses one of the files.
@@ -33,7 +34,7 @@ func Read(files fs.FS, file string) (*Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Page{File: file, Title: file, files: files, source: source}
+	p := &Page{File: file, Title: file, files: files, source: source, hiddenWords: map[ast.Node]string{}}
 	p.tree = newConverter().Parser().Parse(text.NewReader(source))
 	p.replaceRawHTML()
 	p.resolveLinks()

@@ -31,6 +31,9 @@ func TestRender(t *testing.T) {
 		{"220 <host> <left@right>", `<p>220 &lt;host&gt; &lt;left@right&gt;</p>`},
 		{"<script>\nalert(1)\n</script>", `&lt;script&gt; alert(1) &lt;/script&gt;`},
 		{"a\n\n<!-- Generated -->\n\nb <!-- too -->", `<p>a</p> <p>b </p>`},
+		{"## A\n<!-- words: hidden -->\nb", `<h2 id="a">A</h2> <p>b</p>`},
+		{table + "| why? | So. <!-- words: hidden --> |", `<td>So. </td>`},
+		{"```\n<!-- words: shown -->\n```", `<code>&lt;!-- words: shown --&gt; </code>`},
 		{"```html\n<b>\n```", `<pre class="scrolls" tabindex="0"><code>&lt;b&gt; </code></pre>`},
 		{"| | b |\n|---|--:|\n", `<tr> <td></td> <th class="align-right">b</th>`},
 	} {

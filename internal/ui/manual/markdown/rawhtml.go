@@ -10,7 +10,7 @@ import (
 // placeholders such as "<host>".
 func (p *Page) replaceRawHTML() {
 	for _, tag := range findNodes[*ast.RawHTML](p.tree) {
-		replaceNode(tag, newText(dropComment(string(tag.Segments.Value(p.source)))))
+		replaceNode(tag, p.convertHTML(string(tag.Segments.Value(p.source))))
 	}
 	for _, block := range findNodes[*ast.HTMLBlock](p.tree) {
 		source := string(block.Lines().Value(p.source))
@@ -18,7 +18,7 @@ func (p *Page) replaceRawHTML() {
 			source += string(block.ClosureLine.Value(p.source))
 		}
 		paragraph := ast.NewTextBlock()
-		paragraph.AppendChild(paragraph, newText(dropComment(source)))
+		paragraph.AppendChild(paragraph, p.convertHTML(source))
 		replaceNode(block, paragraph)
 	}
 	// In the manual, "<left@right>" shows the form of a field, and is nobody's address.
@@ -29,12 +29,28 @@ func (p *Page) replaceRawHTML() {
 	}
 }
 
-// dropComment returns a text without the HTML comment that it begins with.
-func dropComment(text string) string {
-	if strings.HasPrefix(text, "<!--") {
-		_, text, _ = strings.Cut(text, "-->")
+// convertHTML returns a node with the text, without the comment that it begins with. If that comment names words for the
+// search, the page keeps them beside the tree, where rendering cannot reach them.
+func (p *Page) convertHTML(source string) ast.Node {
+	if !strings.HasPrefix(source, "<!--") {
+		return newText(source)
 	}
-	return text
+	comment, rest, _ := strings.Cut(source, "-->")
+	node := newText(rest)
+	if words, has := strings.CutPrefix(comment, "<!-- words:"); has {
+		p.hiddenWords[node] = words
+	}
+	return node
+}
+
+// findHiddenWords returns the words of each such comment in a block or row.
+func (p *Page) findHiddenWords(root ast.Node) (found []string) {
+	for _, node := range findNodes[*ast.String](root) {
+		if words, has := p.hiddenWords[node]; has {
+			found = append(found, words)
+		}
+	}
+	return found
 }
 
 // newText returns a node that is escaped when it is rendered, and not read as Markdown.

@@ -17,6 +17,8 @@ type Section struct {
 	Anchor string
 	Level  int      // of the heading; 0: it is a row
 	Lines  []string // its paragraphs, list items, rows and blocks of code
+	// HiddenWords are what people call its subject. They are from comments such as "<!-- words: bounce, NDR -->".
+	HiddenWords []string
 }
 
 // anchors has those that a page has given out.
@@ -54,7 +56,10 @@ func (p *Page) collectSections() {
 				current.Lines = append(current.Lines, p.extractText(item))
 			}
 		default:
-			current.Lines = append(current.Lines, p.extractText(block))
+			current.HiddenWords = append(current.HiddenWords, p.findHiddenWords(block)...)
+			if line := p.extractText(block); line != "" { // a comment is no line
+				current.Lines = append(current.Lines, line)
+			}
 		}
 	}
 }
@@ -68,7 +73,9 @@ func (p *Page) collectRows(table *tables.Table, within *Section, taken anchors) 
 			continue
 		}
 		line := p.joinCells(row.FirstChild().NextSibling())
-		p.Sections = append(p.Sections, &Section{Title: title, Anchor: taken.assign(row, anchor), Lines: []string{line}})
+		p.Sections = append(p.Sections, &Section{
+			Title: title, Anchor: taken.assign(row, anchor), Lines: []string{line}, HiddenWords: p.findHiddenWords(row),
+		})
 	}
 }
 

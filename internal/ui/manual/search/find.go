@@ -53,7 +53,7 @@ func (x *Index) weighTerms(query string) (terms []term) {
 	for _, word := range splitQuery(query) {
 		stem, sections := makeStems(word), 1
 		for _, e := range x.entries {
-			if e.title.has(stem) || e.text.has(stem) {
+			if e.title.has(stem) || e.hidden.has(stem) || e.text.has(stem) {
 				sections++
 			}
 		}
@@ -76,7 +76,7 @@ func (e *entry) rateName(name string) int {
 
 // What a term counts in a section. However often the text has it, that counts less than 1.
 const (
-	inHeading   = 1.5
+	inHeading   = 1.5 // or among the hidden words
 	inPageTitle = 0.5
 	// wholeHeading is added if the heading has no words but the query's, and a part of it for a part of them.
 	wholeHeading = 1.0
@@ -108,6 +108,8 @@ func (e *entry) countPoints(stem stems) (points float64) {
 	}
 	if e.title.has(stem) {
 		points += inHeading + wholeHeading/float64(e.title.countWords())
+	} else if e.hidden.has(stem) {
+		points += inHeading
 	}
 	if e.page.has(stem) {
 		points += inPageTitle

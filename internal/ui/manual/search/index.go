@@ -19,8 +19,8 @@ type entry struct {
 	file, pageTitle string
 	shown           []string // the lines from which its excerpt is taken
 	// name is set in the row that defines a key, a rule or a problem's code. It is written as manual.MakeRowAnchor does.
-	name              string
-	title, page, text stems
+	name                      string
+	title, hidden, page, text stems
 }
 
 // isAboutName reports whether the section is a row that begins with a name, and not with a question.
@@ -52,6 +52,7 @@ func (x *Index) addPage(page *markdown.Page) {
 		e := entry{
 			Section: section, file: page.File, pageTitle: page.Title, shown: chooseShown(page.Sections[i:]),
 			title: makeStems(section.Title), page: pageStems, text: makeStems(strings.Join(section.Lines, " ")),
+			hidden: makeStems(strings.Join(section.HiddenWords, " ")),
 		}
 		if definesNames && e.isAboutName() {
 			e.name = manual.MakeRowAnchor(section.Title)
