@@ -69,7 +69,7 @@ func TestCommonQuestionsFindTheirAnswers(t *testing.T) {
 		"spam junk folder":             "X-Spam-Flag",
 		"release quarantined messages": "Deliver",
 		"maximum message size":         "max_message",
-		"application relay":            "relay client",
+		"application relay":            "Point it at your mail server",
 		"train bayes":                  "sluice learn",
 	} {
 		rank := 1 + slices.IndexFunc(index.Find(query, 3), func(r search.Result) bool {
