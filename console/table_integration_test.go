@@ -178,14 +178,17 @@ func TestListBesideAMessageInChromium(t *testing.T) {
 func TestLongNameEndsInAnEllipsisInChromium(t *testing.T) {
 	w := newWorld(t)
 	id := w.addLongTexts()
+	wrapped := outcome(0, "4F4HGT0NQ0Y9C.1", "delivered", "x@bank.test.secure-login.account-verification.trap.test", ann)
+	wrapped.HeaderFrom = strings.Repeat("Your Bank ", 8)
+	w.ring.Add(wrapped)
 	w.serve()
 	ctx := browse(t)
-	// A browser draws the ellipsis only for text that overflows the cell's own line.
-	const endsInEllipsis = `(name => {
-		const cell = name.closest("td"), style = getComputedStyle(cell);
-		return style.textOverflow === "ellipsis" && name.parentNode === cell && getComputedStyle(name).display === "inline" &&
-			name.getBoundingClientRect().height < 20 && cell.scrollWidth > cell.clientWidth;
-	})(document.querySelector(".rows .name"))`
+	// The ellipsis itself is not in the document.
+	const endsInEllipsis = `[...document.querySelectorAll(".rows .name")].filter(name => {
+		const own = name.getBoundingClientRect(), cell = name.closest("td").getBoundingClientRect();
+		return getComputedStyle(name).textOverflow === "ellipsis" && name.scrollWidth > name.clientWidth &&
+			own.width > 20 && own.right <= cell.right && own.bottom <= cell.bottom + 1;
+	}).length === 2`
 	for _, c := range []struct {
 		width int64
 		path  string
