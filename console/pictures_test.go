@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/emersion/go-message/mail"
 
+	"sluice/console/internal/web"
 	"sluice/internal/problem"
 	"sluice/policy"
 	"sluice/tracking"
@@ -38,6 +39,14 @@ var pictures = []struct {
 	{screen{"status", "operator", "", "/status", ""}, 1280, 790},
 }
 
+// A picturedSite tells the menu of the problems that Status lists.
+type picturedSite struct {
+	documentedSite
+	w *world
+}
+
+func (s picturedSite) LatestProblems() []problem.Problem { return web.ListProblems(s.w.site.status) }
+
 // TestPictures makes the pictures of the documentation anew, in the folder that SLUICE_PICTURES names.
 func TestPictures(t *testing.T) {
 	folder := os.Getenv("SLUICE_PICTURES")
@@ -45,7 +54,7 @@ func TestPictures(t *testing.T) {
 		t.Skip("long: make pictures")
 	}
 	w := newWorld(t)
-	w.setSite(documentedSite{wholeSiteOf(w.Console)})
+	w.setSite(picturedSite{documentedSite{wholeSiteOf(w.Console)}, w})
 	w.fillWeek()
 	w.fill()
 	w.fillCloseCalls()
