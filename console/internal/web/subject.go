@@ -3,6 +3,7 @@ package web
 import (
 	"embed"
 	"html/template"
+	"regexp"
 	"strings"
 	"sync"
 
@@ -82,13 +83,27 @@ func NewTemplates(files embed.FS, shared ...string) *Templates {
 }
 
 func parsePages(l *language.Language, files embed.FS, names, shared []string) map[string]*template.Template {
-	frame := template.Must(template.New("").Funcs(funcsFor(l)).ParseFS(pageFiles, "pages/frame.html"))
+	frame := template.New("").Funcs(funcsFor(l))
+	addPage(frame, pageFiles, "frame")
 	for _, name := range shared {
-		template.Must(frame.ParseFS(files, "pages/"+name+".html"))
+		addPage(frame, files, name)
 	}
 	all := map[string]*template.Template{}
 	for _, name := range names {
-		all[name] = template.Must(template.Must(frame.Clone()).ParseFS(files, "pages/"+name+".html"))
+		all[name] = template.Must(frame.Clone())
+		addPage(all[name], files, name)
 	}
 	return all
+}
+
+// indentation is for those who read a template. It would be up to a third of a page.
+var indentation = regexp.MustCompile(`\n +`)
+
+// addPage parses one of the files into t.
+func addPage(t *template.Template, files embed.FS, name string) {
+	source, err := files.ReadFile("pages/" + name + ".html")
+	if err != nil {
+		panic(err) // they are embedded
+	}
+	template.Must(t.New(name + ".html").Parse(indentation.ReplaceAllString(string(source), "\n")))
 }
