@@ -2,7 +2,6 @@ package detect
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,8 +11,6 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"sluice/bench/internal/lab"
@@ -25,7 +22,7 @@ import (
 
 const peerSpamAssassin = "spamassassin"
 
-// A rival is another filter that judges the messages of a replay, untrained and without a network.
+// A rival is another filter that judges the messages of a replay, untrained and with the DNS answers that Sluice had.
 type rival struct {
 	label, program string
 	version        func() string
@@ -37,16 +34,14 @@ type rival struct {
 
 var rivals = map[string]rival{
 	peerSpamAssassin: {"SpamAssassin", "spamd", func() string { return process.VersionIn(process.FirstLine("spamd", "--version")) }, (*lab.Env).StartSpamd, judgeBySpamd},
-	lab.PeerRspamd: {"rspamd", "rspamd", lab.RspamdVersion, func(e *lab.Env, ctx context.Context, nameServer string) (*process.Process, string, error) {
-		p, _, address, err := e.StartRspamdAsking(ctx, nameServer)
-		return p, address, err
-	}, judgeByRspamd},
+	lab.PeerRspamd:   {"rspamd", "rspamd", lab.RspamdVersion, (*lab.Env).StartRspamdAsking, judgeByRspamd},
 }
 
-// compare has a rival judge all messages, and returns its CPU time for one.
+// compare has a rival judge all messages, and returns its CPU time for one. They go one at a time, since each
+// has its own zone.
 func (d *detectRun) compare(ctx context.Context, name string, trials []*trial) (time.Duration, error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	names, err := nameserver.Start(ctx, "127.0.0.1")
 	if err != nil {
 		return 0, err
@@ -65,26 +60,18 @@ func (d *detectRun) compare(ctx context.Context, name string, trials []*trial) (
 	if err != nil {
 		return 0, err
 	}
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	for range lab.RivalWorkers {
-		workers.Go(func() {
-			for n := int(next.Add(1)); n <= len(trials) && ctx.Err() == nil; n = int(next.Add(1)) {
-				t := trials[n-1]
-				v, err := r.judge(ctx, address, t)
-				if err != nil {
-					cancel(fmt.Errorf("%s: %w", t.File, err))
-				}
-				t.Verdicts[name] = v
-				if n%200 == 0 {
-					d.Say("%s: %d of %d messages", r.label, n, len(trials))
-				}
-			}
-		})
+	for i, t := range trials {
+		z := t.Origin.Zone()
+		names.Zone.Store(&z)
+		if t.Verdicts[name], err = r.judge(ctx, address, t); err != nil {
+			return 0, fmt.Errorf("%s: %w", t.File, err)
+		}
+		if (i+1)%200 == 0 {
+			d.Say("%s: %d of %d messages", r.label, i+1, len(trials))
+		}
 	}
-	workers.Wait()
 	after, err := p.CPU()
-	return (after - before) / time.Duration(len(trials)), cmp.Or(context.Cause(ctx), err)
+	return (after - before) / time.Duration(len(trials)), err
 }
 
 // received returns the message with the fields that a mail server adds before it asks a filter.

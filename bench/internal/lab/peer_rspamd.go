@@ -20,8 +20,8 @@ func missingRspamd() string {
 	return MissingPostfix()
 }
 
-// rspamdNetwork are the modules that use DNS, feeds or Redis. They are off, since Sluice uses
-// no network in these comparisons either.
+// rspamdNetwork are the modules that use DNS, feeds or Redis, or the results of these. They are off
+// unless a comparison in which Sluice has DNS turns them on.
 var rspamdNetwork = []string{
 	"antivirus", "arc", "asn", "bimi", "clickhouse", "dcc", "dkim", "dkim_signing", "dmarc", "elastic",
 	"external_services", "fuzzy_check", "greylist", "hfilter", "history_redis", "http_headers", "maillist",
@@ -56,16 +56,25 @@ func milterSettings(milter, to string) string {
 
 // StartRspamdAlone starts rspamd. It returns its addresses for milter and for HTTP.
 func (e *Env) StartRspamdAlone(ctx context.Context) (p *process.Process, milter, http string, err error) {
-	return e.StartRspamdAsking(ctx, "127.0.0.1:1")
+	return e.startRspamdWith(ctx, "127.0.0.1:1", nil, "")
 }
 
-// StartRspamdAsking is StartRspamdAlone with the address of a name server.
-func (e *Env) StartRspamdAsking(ctx context.Context, nameServer string) (p *process.Process, milter, http string, err error) {
-	return e.startRspamdWith(ctx, nameServer, nil, "")
+// StartRspamdAsking starts rspamd with the modules that judge a sender by the answers of a name server. It returns
+// its address for HTTP.
+func (e *Env) StartRspamdAsking(ctx context.Context, nameServer string) (*process.Process, string, error) {
+	files := map[string]string{
+		"options.inc": fmt.Sprintf("dns { nameserver = [%q]; timeout = 5s; }\n", nameServer),
+		"spf.conf":    "spf_cache_size = 0;\n", // a domain's record changes with each message
+	}
+	for _, module := range []string{"dkim", "dmarc", "hfilter", "once_received", "whitelist", "maillist"} {
+		files[module+".conf"] = ""
+	}
+	p, _, http, err := e.startRspamdWith(ctx, nameServer, files, "")
+	return p, http, err
 }
 
-// startRspamdWith is StartRspamdAsking with further files for local.d, which replace ours. Unless socket is
-// empty, the milter also listens there.
+// startRspamdWith is StartRspamdAlone with a name server, and with further files for local.d, which replace ours.
+// Unless socket is empty, the milter also listens there.
 func (e *Env) startRspamdWith(ctx context.Context, nameServer string, more map[string]string, socket string) (p *process.Process, milter, http string, err error) {
 	dir, err := e.Folder("rspamd")
 	if err != nil {

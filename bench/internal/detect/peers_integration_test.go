@@ -1,0 +1,73 @@
+//go:build integration
+
+package detect
+
+import (
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"sluice/bench/internal/lab"
+	"sluice/bench/internal/testmail"
+	"sluice/internal/testkit/smtptest"
+)
+
+// All messages are of one domain and one client, so the second shows whether a rival answers from a cache.
+func TestRivalsGetTheZoneOfEachMessage(t *testing.T) {
+	honest := testmail.Origin{Client: netip.MustParseAddr("198.18.1.7"), Helo: "mail.example.com", Host: "mail.example.com",
+		From: "bo@example.com", Author: "example.com", SPF: "pass", Signers: []string{"example.com"}, Policy: "reject"}
+	forged := testmail.Origin{Client: honest.Client, Helo: honest.Helo, From: honest.From, Author: honest.Author, SPF: "fail", Policy: "quarantine"}
+	// SpamAssassin checks SPF and DMARC only with optional libraries. Without them, it still asks whether the author's domain exists.
+	unregistered := testmail.Origin{Client: honest.Client, Helo: "other.test"}
+
+	rules := judgeOrigins(t, lab.PeerRspamd, honest, forged)
+	for i, wants := range [][]string{
+		{"R_SPF_ALLOW", "R_DKIM_ALLOW", "DMARC_POLICY_ALLOW", "MAILLIST"},
+		{"R_SPF_FAIL", "DMARC_POLICY_QUARANTINE", "HFILTER_HOSTNAME_UNKNOWN", "ONCE_RECEIVED"},
+	} {
+		for _, want := range wants {
+			if !slices.Contains(rules[i], want) {
+				t.Errorf("rspamd, message %d: %v, want %s", i+1, rules[i], want)
+			}
+		}
+	}
+
+	rules = judgeOrigins(t, peerSpamAssassin, unregistered, forged)
+	for i, want := range []bool{true, false} {
+		if slices.Contains(rules[i], "DKIM_ADSP_NXDOMAIN") != want {
+			t.Errorf("SpamAssassin, message %d: %v, want DKIM_ADSP_NXDOMAIN: %t", i+1, rules[i], want)
+		}
+	}
+}
+
+// judgeOrigins has a rival judge the same letter from each origin, and returns the rules that it found in each.
+func judgeOrigins(t *testing.T, name string, origins ...testmail.Origin) (rules [][]string) {
+	t.Setenv("PATH", os.Getenv("PATH")+":"+filepath.Dir(smtptest.NeedPeer(t, rivals[name].program)))
+	env, err := lab.NewEnv("", "", false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer env.Close()
+	const letter = "From: Bo <bo@example.com>\r\nTo: ann@y.test\r\nSubject: A note\r\nMessage-ID: <note%d@example.com>\r\n" +
+		"List-Id: <notes.example.com>\r\nList-Post: <mailto:notes@example.com>\r\nList-Unsubscribe: <mailto:leave@example.com>\r\n" +
+		"Precedence: list\r\n\r\nSee you at noon.\r\n"
+	var trials []*trial
+	for i, o := range origins {
+		content, err := o.Sign(fmt.Appendf(nil, letter, i))
+		if err != nil {
+			t.Fatal(err)
+		}
+		trials = append(trials, &trial{Verdicts: map[string]verdict{}, Rules: map[string][]string{},
+			Stored: &testmail.Stored{Origin: o}, to: "ann@y.test", content: content})
+	}
+	if _, err := (&detectRun{Env: env}).compare(t.Context(), name, trials); err != nil {
+		t.Fatal(err)
+	}
+	for _, judged := range trials {
+		rules = append(rules, judged.Rules[name])
+	}
+	return rules
+}
