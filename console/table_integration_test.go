@@ -181,14 +181,19 @@ func TestLongNameEndsInAnEllipsisInChromium(t *testing.T) {
 	wrapped := outcome(0, "4F4HGT0NQ0Y9C.1", "delivered", "x@bank.test.secure-login.account-verification.trap.test", ann)
 	wrapped.HeaderFrom = strings.Repeat("Your Bank ", 8)
 	w.ring.Add(wrapped)
+	bounce := outcome(0, "4F4HGT0NQ0Y9D.1", "delivered", "", ann)
+	bounce.HeaderFrom = strings.Repeat("Mail Delivery System ", 4)
+	w.ring.Add(bounce)
 	w.serve()
 	ctx := browse(t)
 	// The ellipsis itself is not in the document.
 	const endsInEllipsis = `[...document.querySelectorAll(".rows .name")].filter(name => {
-		const own = name.getBoundingClientRect(), cell = name.closest("td").getBoundingClientRect();
+		const own = name.getBoundingClientRect(), cell = name.closest("td").getBoundingClientRect(), address = document.createRange();
+		address.selectNodeContents(name.parentNode.firstChild);
 		return getComputedStyle(name).textOverflow === "ellipsis" && name.scrollWidth > name.clientWidth &&
-			own.width > 20 && own.right <= cell.right && own.bottom <= cell.bottom + 1;
-	}).length === 2`
+			own.width > 20 && own.right <= cell.right && own.bottom <= cell.bottom + 1 &&
+			[...address.getClientRects()].every(r => r.right <= own.left || r.top < own.top - 5);
+	}).length === 3`
 	for _, c := range []struct {
 		width int64
 		path  string
