@@ -22,9 +22,10 @@ import (
 
 const peerSpamAssassin = "spamassassin"
 
-// A rival is another filter that judges the messages of a replay, untrained and with the DNS answers that Sluice had.
+// A rival is another filter that judges the messages of a replay, untrained.
 type rival struct {
 	label, program string
+	dns            string // what it gets of DNS, for the result's note
 	version        func() string
 	// start returns the process and its address. It may ask only nameServer.
 	start func(e *lab.Env, ctx context.Context, nameServer string) (*process.Process, string, error)
@@ -33,8 +34,15 @@ type rival struct {
 }
 
 var rivals = map[string]rival{
-	peerSpamAssassin: {"SpamAssassin", "spamd", func() string { return process.VersionIn(process.FirstLine("spamd", "--version")) }, (*lab.Env).StartSpamd, judgeBySpamd},
-	lab.PeerRspamd:   {"rspamd", "rspamd", lab.RspamdVersion, (*lab.Env).StartRspamdAsking, judgeByRspamd},
+	peerSpamAssassin: {
+		label: "SpamAssassin", program: "spamd", dns: "no DNS, so it used its scores for local tests",
+		version: func() string { return process.VersionIn(process.FirstLine("spamd", "--version")) },
+		start:   (*lab.Env).StartSpamd, judge: judgeBySpamd,
+	},
+	lab.PeerRspamd: {
+		label: "rspamd", program: "rspamd", dns: "Sluice's DNS answers, but no DNS lists or online services",
+		version: lab.RspamdVersion, start: (*lab.Env).StartRspamdAsking, judge: judgeByRspamd,
+	},
 }
 
 // compare has a rival judge all messages, and returns its CPU time for one. They go one at a time, since each

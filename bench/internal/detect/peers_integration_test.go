@@ -15,13 +15,11 @@ import (
 	"sluice/internal/testkit/smtptest"
 )
 
-// All messages are of one domain and one client, so the second shows whether a rival answers from a cache.
-func TestRivalsGetTheZoneOfEachMessage(t *testing.T) {
+// All messages are of one domain and one client, so the second shows whether rspamd answers from a cache.
+func TestRspamdGetsTheZoneOfEachMessage(t *testing.T) {
 	honest := testmail.Origin{Client: netip.MustParseAddr("198.18.1.7"), Helo: "mail.example.com", Host: "mail.example.com",
 		From: "bo@example.com", Author: "example.com", SPF: "pass", Signers: []string{"example.com"}, Policy: "reject"}
 	forged := testmail.Origin{Client: honest.Client, Helo: honest.Helo, From: honest.From, Author: honest.Author, SPF: "fail", Policy: "quarantine"}
-	// SpamAssassin checks SPF and DMARC only with optional libraries. Without them, it still asks whether the author's domain exists.
-	unregistered := testmail.Origin{Client: honest.Client, Helo: "other.test"}
 
 	rules := judgeOrigins(t, lab.PeerRspamd, honest, forged)
 	for i, wants := range [][]string{
@@ -34,12 +32,14 @@ func TestRivalsGetTheZoneOfEachMessage(t *testing.T) {
 			}
 		}
 	}
+}
 
-	rules = judgeOrigins(t, peerSpamAssassin, unregistered, forged)
-	for i, want := range []bool{true, false} {
-		if slices.Contains(rules[i], "DKIM_ADSP_NXDOMAIN") != want {
-			t.Errorf("SpamAssassin, message %d: %v, want DKIM_ADSP_NXDOMAIN: %t", i+1, rules[i], want)
-		}
+// With its network tests, SpamAssassin takes scores that count on DNS lists, and stops a quarter as much of a replay's spam.
+func TestSpamAssassinRunsOnlyLocalTests(t *testing.T) {
+	unregistered := testmail.Origin{Client: netip.MustParseAddr("198.18.1.7"), Helo: "other.test"}
+	rules := judgeOrigins(t, peerSpamAssassin, unregistered)[0]
+	if !slices.Contains(rules, "RDNS_NONE") || slices.Contains(rules, "DKIM_ADSP_NXDOMAIN") {
+		t.Errorf("%v, want RDNS_NONE, and no rule that asks whether the author's domain exists", rules)
 	}
 }
 

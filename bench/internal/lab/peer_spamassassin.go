@@ -2,7 +2,6 @@ package lab
 
 import (
 	"context"
-	"net"
 	"os"
 	"path/filepath"
 
@@ -49,7 +48,8 @@ func startSpampd(ctx context.Context, e *Env, to string) (*Running, error) {
 	return f.Running, nil
 }
 
-// StartSpamd starts SpamAssassin's daemon with its stock rules. Of the network, it uses only nameServer.
+// StartSpamd starts SpamAssassin's daemon with its stock rules, for local tests only. With network tests, it would
+// lower the scores of all rules and expect the rest from DNS lists, which a replay lacks.
 func (e *Env) StartSpamd(ctx context.Context, nameServer string) (*process.Process, string, error) {
 	dir, err := e.Folder("spamd")
 	if err != nil {
@@ -59,14 +59,9 @@ func (e *Env) StartSpamd(ctx context.Context, nameServer string) (*process.Proce
 	if err != nil {
 		return nil, "", err
 	}
-	// The library for DMARC ignores dns_server. It takes the machine's resolver, unless the environment names another.
-	host, port, _ := net.SplitHostPort(nameServer) // a valid address
-	argv := []string{"env", "RES_NAMESERVERS=" + host, "RES_OPTIONS=port:" + port,
-		"spamd", "--nouser-config", "--syslog=stderr", "--listen=" + address, "--round-robin",
-		"--max-children=1", "--max-conn-per-child=1000000", "--cf=use_bayes 0",
-		"--cf=dns_available yes", "--cf=clear_dns_servers", "--cf=dns_server " + nameServer,
-		// These would connect to servers of their own, or to the hosts of links.
-		"--cf=use_razor2 0", "--cf=use_pyzor 0", "--cf=use_dcc 0", "--cf=clear_url_shortener"}
+	argv := []string{"spamd", "--local", "--nouser-config", "--syslog=stderr", "--listen=" + address, "--round-robin",
+		"--max-children=1", "--max-conn-per-child=1000000",
+		"--cf=use_bayes 0", "--cf=dns_available no", "--cf=dns_server " + nameServer}
 	if os.Geteuid() == 0 {
 		argv = append(argv, "--username=nobody")
 	}
