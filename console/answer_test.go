@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/console/internal/web"
+	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -58,9 +60,33 @@ func TestAnswerNamesTheRecipientsWhoHaveAllowedTheSender(t *testing.T) {
 	wantInOrder(t, readText(findView(t, text(it.get("/mail/"+o.ID)))), "Hello, To "+ann, saysRejected, "To tom@school.test", saysAllowed)
 }
 
-func TestFoldedAnswerOpensOnceTheSenderIsAllowed(t *testing.T) {
+func TestAnswerSaysAllowedOnceAnExceptionCoversTheFile(t *testing.T) {
+	s := newJudgingSite(t)
+	ops := s.w.as("operator", "")
+	judge := func(points float64) (path string) {
+		id, _ := s.judge(incoming{"bo@shop.test", "bo@shop.test", "198.51.100.24", policy.Proven, points, []string{web.FileTypeRule}})
+		return "/mail/" + id
+	}
+	harmless, spam := judge(1), judge(16)
+	wantTexts(t, text(ops.get(harmless)), []string{saysRejected}, saysAllowed, asksToResend)
+	s.set(ann, ruleset.Exception, "bo@shop.test", `{"version":1,"rules":["attachment.banned"]}`)
+	wantTexts(t, text(ops.get(harmless)), []string{saysAllowed, asksToResend}, saysRejected)
+	wantTexts(t, text(ops.get(spam)), []string{saysRejected}, saysAllowed, asksToResend) // its points would stop it again
+}
+
+func TestAnswerKeepsTheServersReasonForAnAllowedSender(t *testing.T) {
+	m := &stateMaker{stocked: newStocked(t)}
+	o := m.arrive("full", "refused_by_server", addTag, func(o *tracking.Outcome) { o.Code, o.Enhanced = 552, "5.2.2" })
+	it := m.as("user", "it@school.test")
+	wantTexts(t, text(it.press("/mail/"+o.ID, "owner", ann)), []string{"Saved"})
+	wantTexts(t, text(it.get("/mail/"+o.ID)), []string{"The mailbox is full."}, saysAllowed)
+}
+
+func TestAnswerTakesThePlaceOfTheReportOnceTheSenderIsAllowed(t *testing.T) {
 	w, states := fillStates(t)
 	page := text(w.as("user", "it@school.test").press("/mail/"+findState(states, "unproven").id, "owner", ann))
-	wantInOrder(t, strings.Join(listShown(findView(t, page)), ", "), "Report as spam*", "Write to the sender")
+	if shown := strings.Join(listShown(findView(t, page)), ", "); strings.Contains(shown, "Report as spam") || !strings.Contains(shown, "Write to the sender") {
+		t.Errorf("shown: %s", shown)
+	}
 	wantTexts(t, page, []string{saysAllowed})
 }

@@ -11,7 +11,7 @@ import (
 // An offer has all that a reader is offered for a message, in the order in which its view shows it.
 type offer struct {
 	Main, More []*action
-	IsMoreOpen bool // it has an answer that IsWanted
+	IsMoreOpen bool // it has the answer whose language the reader has just chosen
 	// Sender has the changes of lists, which staff find folded under SenderFold.
 	Sender     []*action
 	SenderFold string
@@ -31,7 +31,7 @@ func (v *view) ChooseActions(m *messageView) offer {
 	case !v.Staff():
 		return v.arrangeForUser(m, can)
 	}
-	o := offer{Main: chooseMain(m, can), SenderFold: v.Language().Text("Allow or block")}
+	o := offer{Main: v.chooseMain(m, can), SenderFold: v.Language().Text("Allow or block")}
 	isMain := func(a *action) bool { return slices.Contains(o.Main, a) }
 	if len(o.Main) < mostMain && can.undo != nil {
 		o.Undo, can.undo = can.undo, nil
@@ -40,7 +40,7 @@ func (v *view) ChooseActions(m *messageView) offer {
 		can.decide, can.retry, can.reportFile, can.undo, can.files, can.appeal, can.answer, can.forward), isMain)
 	for _, a := range o.More {
 		a.IsGuarded = len(a.Customers) > 0
-		o.IsMoreOpen = o.IsMoreOpen || a == can.answer && a.Answer.IsWanted
+		o.IsMoreOpen = o.IsMoreOpen || a == can.answer && v.Asked("answer") != ""
 	}
 	if isMain(can.allow) || can.allow == nil {
 		can.allow, o.SenderFold = nil, v.Language().Text("Block")
@@ -74,7 +74,7 @@ func (v *view) tellReach(m *messageView, can possible, isMain func(*action) bool
 }
 
 // chooseMain returns the actions that staff see at once.
-func chooseMain(m *messageView, can possible) []*action {
+func (v *view) chooseMain(m *messageView, can possible) []*action {
 	entry, correction := m.Entry(), can.ham
 	isReleased := entry != nil && entry.State == quarantine.Released
 	if isReleased || m.Shown() == tracking.Delivered || m.Shown() == tracking.Waiting {
@@ -108,8 +108,8 @@ func chooseMain(m *messageView, can possible) []*action {
 		return slices.Compact(gather(can.spam.fill(), correction))
 	case m.Attempt.Verdict == spooled: // it comes without a remedy
 		return gather(correction, can.answer.fold())
-	case needsReport && m.Attempt.HasEnding(tracking.Refused): // an honest sender with a broken SPF record needs the remedy
-		return gather(can.spam.fill(), chooseRemedy(m, can))
+	case needsReport && m.Attempt.HasEnding(tracking.Refused) && !v.isAllowedForAnybody(m.Attempt):
+		return gather(can.spam.fill(), chooseRemedy(m, can)) // an honest sender with a broken SPF record needs the remedy
 	case isStopped && m.Attempt.hasArrived():
 		return gather(cmp.Or(chooseRemedy(m, can), correction), can.answer.fold())
 	case isStopped:

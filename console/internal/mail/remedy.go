@@ -94,7 +94,12 @@ func (s *story) isMistake() bool {
 
 // isAllowedByNow reports whether an entry covers a message for a recipient whose lists the reader may know of.
 func (v *view) isAllowedByNow(one remedy.Case) bool {
-	return one.Listing() == policy.Allowed && v.pages.rights.Over(v.Call.Who, one.Mailbox) != web.Nobody
+	return one.IsRemedied() && v.pages.rights.Over(v.Call.Who, one.Mailbox) != web.Nobody
+}
+
+// isAllowedForAnybody reports whether a stopped message isAllowedByNow for one of its recipients.
+func (v *view) isAllowedForAnybody(s *story) bool {
+	return slices.ContainsFunc(v.pages.listAllowable(s.Outcome), v.isAllowedByNow)
 }
 
 // WhoSent says who has sent the message.

@@ -157,6 +157,14 @@ func (c Case) FindEntry(rule string) (entry, level string) {
 // Listing returns what the lists say about the message now.
 func (c Case) Listing() policy.Listing { return c.adviser.Policy.ListedFor(c.to, c.from) }
 
+// IsRemedied reports whether an allow entry covers the message by now, or an exception covers the rule that has stopped it.
+// Neither helps if the recipient's server has refused it.
+func (c Case) IsRemedied() bool {
+	rule := c.outcome.Rule
+	isForgiven := c.adviser.Policy.Effect(c.replay(), &policy.Finding{Rule: rule}).Forgiven != "" && c.WouldPassWithout(rule)
+	return c.outcome.Verdict != "refused_by_server" && (c.Listing() == policy.Allowed || isForgiven)
+}
+
 // WouldAllow reports whether the lists allow the message once an entry has moved to the allow list of an owner: the
 // Mailbox, or a level above it.
 func (c Case) WouldAllow(owner, entry string) bool {
