@@ -4,6 +4,7 @@ package console
 
 import (
 	"context"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"sluice/console/internal/mail"
 	"sluice/internal/testkit/smtptest"
@@ -189,7 +191,7 @@ func TestLongNameEndsInAnEllipsisInChromium(t *testing.T) {
 	// The ellipsis itself is not in the document.
 	const endsInEllipsis = `[...document.querySelectorAll(".rows .name")].filter(name => {
 		const own = name.getBoundingClientRect(), cell = name.closest("td").getBoundingClientRect(), address = document.createRange();
-		address.selectNodeContents(name.parentNode.firstChild);
+		address.selectNodeContents(name.closest("td").firstChild);
 		return getComputedStyle(name).textOverflow === "ellipsis" && name.scrollWidth > name.clientWidth &&
 			own.width > 20 && own.right <= cell.right && own.bottom <= cell.bottom + 1 &&
 			[...address.getClientRects()].every(r => r.right <= own.left || r.top < own.top - 5);
@@ -201,6 +203,44 @@ func TestLongNameEndsInAnEllipsisInChromium(t *testing.T) {
 		w.visit(t, ctx, c.width, 900, c.path)
 		if !see[bool](t, ctx, endsInEllipsis) || see[bool](t, ctx, `document.documentElement.scrollWidth > innerWidth`) {
 			t.Errorf("%s at %d: the name is cut off, or widens the page", c.path, c.width)
+		}
+	}
+}
+
+func TestNameTakesTheSecondLineOfTheFullTableInChromium(t *testing.T) {
+	w := newWorld(t)
+	for i := range 12 { // one of these leaves little of the first line, whatever the font
+		o := outcome(0, fmt.Sprintf("4F4HGT0NQ0Y%02d.1", i), "delivered", "track@parcel"+strings.Repeat("s", i)+".test", ann)
+		o.HeaderFrom, o.Subject = "DHL Express", "Your parcel"
+		w.ring.Add(o)
+	}
+	w.serve()
+	ctx := browse(t)
+	w.visit(t, ctx, 1280, 900, "/mail")
+	if whole := see[int](t, ctx, `[...document.querySelectorAll(".rows .name")].filter(name => name.scrollWidth <= name.clientWidth).length`); whole != 12 {
+		t.Errorf("%d of 12 names are whole", whole)
+	}
+}
+
+func TestButtonsOfJudgedRowsStayInSightInChromium(t *testing.T) {
+	w, states := fillStates(t)
+	w.serve()
+	ctx := browse(t)
+	w.visit(t, ctx, 1440, 900, toReview+"&open="+findState(states, "quarantined").id)
+	typeKeys(t, ctx, "n")
+	const countInSight = `[...document.querySelectorAll(".judged button")].filter(button =>
+		button.offsetWidth > 0 && button.getBoundingClientRect().right <= button.closest("td").getBoundingClientRect().right).length`
+	for _, c := range []struct {
+		width int64
+		keys  string
+	}{{1440, ""}, {1200, ""}, {1200, kb.Escape}, {1024, ""}, {800, ""}, {390, ""}} {
+		size := emulation.SetDeviceMetricsOverrideParams{Width: c.width, Height: 900, DeviceScaleFactor: 1}
+		if err := chromedp.Do(ctx, order(emulation.SetDeviceMetricsOverride, size)); err != nil {
+			t.Fatal(err)
+		}
+		typeKeys(t, ctx, c.keys)
+		if seen := see[int](t, ctx, countInSight); seen != 2 {
+			t.Errorf("%+v: %d of Deliver and Undo are in sight", c, seen)
 		}
 	}
 }
