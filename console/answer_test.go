@@ -74,6 +74,30 @@ func TestAnswerSaysAllowedOnceAnExceptionCoversTheFile(t *testing.T) {
 	wantTexts(t, text(ops.get(spam)), []string{saysRejected}, saysAllowed, asksToResend) // its points would stop it again
 }
 
+func TestAnswerSaysAllowedOnceAnExceptionTakesEnoughPointsAway(t *testing.T) {
+	w := newJudgingSite(t)
+	m := &stateMaker{stocked: &stocked{world: w.w}}
+	path := "/mail/" + m.arrive("rejected", "rejected", scoreFor(policy.Reject, 20)).ID
+	ops := w.w.as("operator", "")
+	w.set(ann, ruleset.Exception, "info@rejected.test", `{"version":1,"rules":["headers.html_only"]}`)
+	wantTexts(t, text(ops.get(path)), []string{saysRejected}, saysAllowed)
+	w.set(ann, ruleset.Exception, "info@rejected.test", `{"version":1,"rules":["learned.score"]}`)
+	wantTexts(t, text(ops.get(path)), []string{saysAllowed}, saysRejected)
+}
+
+func TestAnswerAsksForTheMessageOnceTheBlockIsGone(t *testing.T) {
+	const saysBlocked, sendAgain = "does not accept mail from your address", "Please send the message again"
+	w := newJudgingSite(t).w
+	m := &stateMaker{stocked: &stocked{world: w}}
+	path := "/mail/" + m.arrive("blocked", "rejected", stopByRule(policy.Reject, policy.RuleBlock)).ID
+	ops := w.as("operator", "")
+	ops.send("POST", "/lists/"+ann, `{"add":{"block":["info@blocked.test"]}}`)
+	wantTexts(t, text(ops.get(path)), []string{saysBlocked}, sendAgain)
+	ops.send("POST", "/lists/"+ann, `{"remove":{"block":["info@blocked.test"]}}`)
+	wantTexts(t, text(ops.get(path)), []string{sendAgain, asksToResend}, saysBlocked, saysAllowed)
+	wantTexts(t, text(ops.get(path+"?answer=de")), []string{"Bitte senden Sie Ihre Nachricht noch einmal"}, saysRejected)
+}
+
 func TestAnswerKeepsTheServersReasonForAnAllowedSender(t *testing.T) {
 	m := &stateMaker{stocked: newStocked(t)}
 	o := m.arrive("full", "refused_by_server", addTag, func(o *tracking.Outcome) { o.Code, o.Enhanced = 552, "5.2.2" })

@@ -86,20 +86,37 @@ func (v *view) ExplainLists(s *story) (all []remedy.Sentence) {
 // warn says who else could use the entry, or is "".
 func (r Remedy) warn() string { return remedy.Warn(r.Entry) }
 
-// isMistake reports whether the API's answer to the sender takes the blame. A portal may fetch it before it allows the
-// sender. One that fails its own DMARC is told how to mend that.
-func (s *story) isMistake() bool {
-	return len(s.Remedies) > 0 && s.Outcome.Proof != policy.Forged
+// The answers that ask the sender for the message again. {1} is its time.
+const (
+	inviteAllowed   = "our mail filter refused your message of {1}, by mistake. We have allowed your address. Please send the message again."
+	inviteUnblocked = "your message of {1}, was not accepted. Please send the message again."
+)
+
+// inviteInAdvance is chooseInvitation for the API, as a portal may fetch the answer before it allows the sender.
+// One that fails its own DMARC is told how to mend that.
+func (s *story) inviteInAdvance(remedy.Case) string {
+	if len(s.Remedies) > 0 && s.Outcome.Proof != policy.Forged {
+		return inviteAllowed
+	}
+	return ""
 }
 
-// isAllowedByNow reports whether an entry covers a message for a recipient whose lists the reader may know of.
-func (v *view) isAllowedByNow(one remedy.Case) bool {
-	return one.IsRemedied() && v.pages.rights.Over(v.Call.Who, one.Mailbox) != web.Nobody
+// chooseInvitation returns the answer for a recipient whose lists have changed in the sender's favour, or "".
+func (v *view) chooseInvitation(one remedy.Case) string {
+	switch {
+	case v.pages.rights.Over(v.Call.Who, one.Mailbox) == web.Nobody: // the reader may not know of these lists
+		return ""
+	case one.IsCovered():
+		return inviteAllowed
+	case one.IsUnblocked():
+		return inviteUnblocked
+	}
+	return ""
 }
 
-// isAllowedForAnybody reports whether a stopped message isAllowedByNow for one of its recipients.
-func (v *view) isAllowedForAnybody(s *story) bool {
-	return slices.ContainsFunc(v.pages.listAllowable(s.Outcome), v.isAllowedByNow)
+// isInvited reports whether the answer asks for a stopped message again, for any of its recipients.
+func (v *view) isInvited(s *story) bool {
+	return slices.ContainsFunc(v.pages.listAllowable(s.Outcome), func(one remedy.Case) bool { return v.chooseInvitation(one) != "" })
 }
 
 // WhoSent says who has sent the message.

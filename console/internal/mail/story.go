@@ -10,7 +10,6 @@ import (
 	"sluice/internal/filter/tally"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/ui/language"
-	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -98,7 +97,7 @@ func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) *story {
 		s.course = c.findCourse(q, o)
 	}
 	if !o.IsOutgoing() {
-		s.Answer = c.answerIn(language.English, o, s.course, func(remedy.Case) bool { return s.isMistake() })
+		s.Answer = c.answerIn(language.English, o, s.course, s.inviteInAdvance)
 	}
 	s.Causes, s.Report = c.reports.ShowCauses(q, o), c.offerReport(q, o)
 	return s

@@ -127,13 +127,13 @@ func (s *story) Then() string {
 	return "Its sender was told."
 }
 
-// answerIn returns a text that staff can send to the sender. Of the recipients for whom an allow entry would help, isAllowed
-// chooses those for whom it says that the sender has one.
-func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, k course, isAllowed func(remedy.Case) bool) string {
+// answerIn returns a text that staff can send to the sender. For each recipient for whom an allow entry would help, invite
+// returns the words that ask for the message again, or "" to give the reason.
+func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, k course, invite func(remedy.Case) string) string {
 	var texts []string
 	whom := map[string][]string{} // by text
 	byPart := map[*tracking.Outcome]string{}
-	allowed := map[string]string{} // replaces the text of its part, by address
+	invited := map[string]string{} // replaces the text of its part, by address
 	when := web.DateWithZone(l, o.Time.In(cmp.Or(c.setup.Tenant(o.Tenant).Zone, time.UTC)))
 	for n, to := range MessageOf(o).To {
 		part := to.part
@@ -142,14 +142,14 @@ func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, k course, is
 			part = last
 		}
 		if byPart[part] == "" {
-			byPart[part] = answerPart(l, part, when, false)
+			byPart[part] = answerPart(l, part, when, "")
 			for _, one := range c.listAllowable(part) {
-				if isAllowed(one) {
-					allowed[one.Recipient()] = answerPart(l, part, when, true)
+				if invitation := invite(one); invitation != "" {
+					invited[one.Recipient()] = answerPart(l, part, when, invitation)
 				}
 			}
 		}
-		text := cmp.Or(allowed[o.To[n].Address], byPart[part])
+		text := cmp.Or(invited[o.To[n].Address], byPart[part])
 		if whom[text] == nil {
 			texts = append(texts, text)
 		}
@@ -160,12 +160,12 @@ func (c *Pages) answerIn(l *language.Language, o *tracking.Outcome, k course, is
 			texts[i] = l.Text("To {1}", strings.Join(whom[text], ", ")) + "\n" + language.Capitalise(text)
 		}
 	}
-	text := cmp.Or(strings.Join(texts, "\n\n"), answerPart(l, o, when, false)) // it may have no recipient
+	text := cmp.Or(strings.Join(texts, "\n\n"), answerPart(l, o, when, "")) // it may have no recipient
 	return l.Text("Hello,") + "\n\n" + text + "\n\n" + l.Text("Kind regards") + "\n" + cmp.Or(c.setup.BrandOf(policy.TenantOwner+o.Tenant).Name, c.nameOrganisation(o))
 }
 
 // answerPart returns what the answer says about recipients who fared alike.
-func answerPart(l *language.Language, o *tracking.Outcome, when string, remedied bool) string {
+func answerPart(l *language.Language, o *tracking.Outcome, when, invitation string) string {
 	var text string
 	switch end := findToldEnding(o); {
 	case end == tracking.Delivered || end == tracking.Marked:
@@ -176,8 +176,8 @@ func answerPart(l *language.Language, o *tracking.Outcome, when string, remedied
 		text = l.Text("your message of {1}, is held by our mail filter until its recipient has looked at it. You need not do anything.", when)
 	case end == tracking.Waiting:
 		text = l.Text("your message of {1}, is still on its way. Your mail server will try again by itself. You need not do anything.", when)
-	case remedied:
-		text = l.Text("our mail filter refused your message of {1}, by mistake. We have allowed your address. Please send the message again.", when)
+	case invitation != "":
+		text = l.Text(invitation, when)
 	default:
 		why, helps := tellSender(o)
 		text = l.Join(l.Text("your message of {1}, was not accepted.", when), l.Text(why))
@@ -268,7 +268,7 @@ type answerText struct {
 func (v *view) answerTo(s *story) answerText {
 	l := v.answerLanguage()
 	return answerText{
-		Code: l.Code, Subject: l.Text("Your message"), Text: v.pages.answerIn(l, s.Outcome, s.course, v.isAllowedByNow),
+		Code: l.Code, Subject: l.Text("Your message"), Text: v.pages.answerIn(l, s.Outcome, s.course, v.chooseInvitation),
 		To: s.Sender(), Others: v.LinkLanguages("answer", l), IsWanted: v.Asked("answer") != "" || s.Saved != nil,
 	}
 }

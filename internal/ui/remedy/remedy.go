@@ -157,12 +157,18 @@ func (c Case) FindEntry(rule string) (entry, level string) {
 // Listing returns what the lists say about the message now.
 func (c Case) Listing() policy.Listing { return c.adviser.Policy.ListedFor(c.to, c.from) }
 
-// IsRemedied reports whether an allow entry covers the message by now, or an exception covers the rule that has stopped it.
+// IsCovered reports whether an allow entry covers the message by now, or an exception with which it would pass.
 // Neither helps if the recipient's server has refused it.
-func (c Case) IsRemedied() bool {
-	rule := c.outcome.Rule
-	isForgiven := c.adviser.Policy.Effect(c.replay(), &policy.Finding{Rule: rule}).Forgiven != "" && c.WouldPassWithout(rule)
-	return c.outcome.Verdict != "refused_by_server" && (c.Listing() == policy.Allowed || isForgiven)
+func (c Case) IsCovered() bool {
+	isForgiven := func(f tracking.Finding) bool {
+		return c.adviser.Policy.Effect(c.replay(), &policy.Finding{Rule: f.Rule}).Forgiven != "" && c.WouldPassWithout(f.Rule)
+	}
+	return c.outcome.Verdict != "refused_by_server" && (c.Listing() == policy.Allowed || slices.ContainsFunc(c.outcome.Findings, isForgiven))
+}
+
+// IsUnblocked reports whether a block entry has stopped the message, and no longer would.
+func (c Case) IsUnblocked() bool {
+	return c.outcome.Rule == policy.RuleBlock && c.Listing() != policy.Blocked
 }
 
 // WouldAllow reports whether the lists allow the message once an entry has moved to the allow list of an owner: the
@@ -207,14 +213,19 @@ func (c Case) Obstacles() []string {
 	})
 }
 
-// WouldPassWithout reports whether the message arrives if its sender is exempt from a rule that gives no points.
+// WouldPassWithout reports whether the message arrives if its sender is exempt from a rule.
 func (c Case) WouldPassWithout(rule string) bool {
-	p, replay := c.adviser.Policy, c.replay()
+	p, replay, score := c.adviser.Policy, c.replay(), c.outcome.To[c.place].Score
+	for _, f := range c.outcome.Findings {
+		if f.Rule == rule {
+			score -= f.Score
+		}
+	}
 	_, quarantine, reject := p.ThresholdsFor(replay)
 	weight := policy.Weight{Exempt: c.Listing() == policy.Allowed}
 	e := p.Effect(replay, &policy.Finding{Rule: policy.RuleForgiven})
 	return !e.Off && !e.Shadow && c.Listing() != policy.Blocked &&
-		weight.Under(policy.Thresholds{Quarantine: &quarantine, Reject: &reject}, c.outcome.To[c.place].Score) == policy.Deliver &&
+		weight.Under(policy.Thresholds{Quarantine: &quarantine, Reject: &reject}, score) == policy.Deliver &&
 		!slices.ContainsFunc(c.findStopping(replay), func(other string) bool { return other != rule })
 }
 
