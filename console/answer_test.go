@@ -98,6 +98,48 @@ func TestAnswerAsksForTheMessageOnceTheBlockIsGone(t *testing.T) {
 	wantTexts(t, text(ops.get(path+"?answer=de")), []string{"Bitte senden Sie Ihre Nachricht noch einmal"}, saysRejected)
 }
 
+func TestAnswerCountsAllRulesOfAnException(t *testing.T) {
+	w := newJudgingSite(t)
+	m := &stateMaker{stocked: &stocked{world: w.w}}
+	path := "/mail/" + m.arrive("rejected", "rejected", scoreFor(policy.Reject, 40), func(o *tracking.Outcome) {
+		o.Findings[0].Score, o.Findings[1].Score = 20, 20
+	}).ID
+	ops := w.w.as("operator", "")
+	w.set(ann, ruleset.Exception, "info@rejected.test", `{"version":1,"rules":["learned.score"]}`)
+	wantTexts(t, text(ops.get(path)), []string{saysRejected}, saysAllowed)
+	w.set(ann, ruleset.Exception, "info@rejected.test", `{"version":1,"rules":["learned.score","headers.html_only"]}`)
+	wantTexts(t, text(ops.get(path)), []string{saysAllowed}, saysRejected)
+}
+
+// No list has a block here, as if it had been removed.
+func TestAnswerAsksForABlockedMessageOnlyIfItWouldPass(t *testing.T) {
+	for name, c := range map[string]struct {
+		change    func(*tracking.Outcome)
+		isInvited bool
+	}{
+		"harmless":                 {func(*tracking.Outcome) {}, true},
+		"blocked before its data":  {func(o *tracking.Outcome) { o.Size, o.Author = 0, "" }, true},
+		"forged":                   {func(o *tracking.Outcome) { o.Proof = policy.Forged }, false},
+		"with too many points":     {func(o *tracking.Outcome) { o.To[0].Score = 24 }, false},
+		"with two authors in From": {func(o *tracking.Outcome) { o.Author = "" }, false},
+	} {
+		m := &stateMaker{stocked: &stocked{world: newJudgingSite(t).w}}
+		o := m.arrive("blocked", "rejected", stopByRule(policy.Reject, policy.RuleBlock), c.change)
+		page := text(m.as("operator", "").get("/mail/" + o.ID))
+		if got := strings.Contains(page, "Please send the message again"); got != c.isInvited {
+			t.Errorf("%s: asks for the message again: %t", name, got)
+		}
+	}
+}
+
+func TestReportLeadsForPhishingWhoseBlockIsGone(t *testing.T) {
+	m := &stateMaker{stocked: &stocked{world: newJudgingSite(t).w}}
+	o := m.arrive("blocked", "rejected", stopByRule(policy.Reject, policy.RuleBlock), imitateBrand)
+	if shown := listShown(findView(t, text(m.as("user", "it@school.test").get("/mail/"+o.ID)))); shown[0] != "Report as spam*" {
+		t.Errorf("shown: %s", shown)
+	}
+}
+
 func TestAnswerKeepsTheServersReasonForAnAllowedSender(t *testing.T) {
 	m := &stateMaker{stocked: newStocked(t)}
 	o := m.arrive("full", "refused_by_server", addTag, func(o *tracking.Outcome) { o.Code, o.Enhanced = 552, "5.2.2" })

@@ -108,7 +108,7 @@ func (v *view) chooseMain(m *messageView, can possible) []*action {
 		return slices.Compact(gather(can.spam.fill(), correction))
 	case m.Attempt.Verdict == spooled: // it comes without a remedy
 		return gather(correction, can.answer.fold())
-	case needsReport && m.Attempt.HasEnding(tracking.Refused) && !v.isInvited(m.Attempt):
+	case needsReport && m.Attempt.HasEnding(tracking.Refused) && !v.hasInvitation(m.Attempt, inviteAllowed):
 		return gather(can.spam.fill(), chooseRemedy(m, can)) // an honest sender with a broken SPF record needs the remedy
 	case isStopped && m.Attempt.hasArrived():
 		return gather(cmp.Or(chooseRemedy(m, can), correction), can.answer.fold())

@@ -345,7 +345,7 @@ func (v *view) makeAnswer(s *story) *action {
 	a := &action{Title: v.Language().Text("Answer the sender"), Answer: new(v.answerTo(s))}
 	switch {
 	case len(s.Remedies) == 0:
-	case v.isInvited(s):
+	case v.hasInvitation(s, inviteAllowed, inviteUnblocked):
 		a.addNote("Refused messages are not stored here. Ask the sender to send it again.", "")
 	default:
 		a.addNote("Refused messages are not stored here.", "")

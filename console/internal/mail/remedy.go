@@ -114,9 +114,11 @@ func (v *view) chooseInvitation(one remedy.Case) string {
 	return ""
 }
 
-// isInvited reports whether the answer asks for a stopped message again, for any of its recipients.
-func (v *view) isInvited(s *story) bool {
-	return slices.ContainsFunc(v.pages.listAllowable(s.Outcome), func(one remedy.Case) bool { return v.chooseInvitation(one) != "" })
+// hasInvitation reports whether the answer has one of these invitations, for any recipient of a stopped message.
+func (v *view) hasInvitation(s *story, invitations ...string) bool {
+	return slices.ContainsFunc(v.pages.listAllowable(s.Outcome), func(one remedy.Case) bool {
+		return slices.Contains(invitations, v.chooseInvitation(one))
+	})
 }
 
 // WhoSent says who has sent the message.

@@ -160,15 +160,24 @@ func (c Case) Listing() policy.Listing { return c.adviser.Policy.ListedFor(c.to,
 // IsCovered reports whether an allow entry covers the message by now, or an exception with which it would pass.
 // Neither helps if the recipient's server has refused it.
 func (c Case) IsCovered() bool {
-	isForgiven := func(f tracking.Finding) bool {
-		return c.adviser.Policy.Effect(c.replay(), &policy.Finding{Rule: f.Rule}).Forgiven != "" && c.WouldPassWithout(f.Rule)
+	if c.outcome.Verdict == "refused_by_server" {
+		return false
 	}
-	return c.outcome.Verdict != "refused_by_server" && (c.Listing() == policy.Allowed || slices.ContainsFunc(c.outcome.Findings, isForgiven))
+	var forgiven []string
+	replay := c.replay()
+	for _, f := range c.outcome.Findings {
+		if c.adviser.Policy.Effect(replay, &policy.Finding{Rule: f.Rule}).Forgiven != "" {
+			forgiven = append(forgiven, f.Rule)
+		}
+	}
+	return c.Listing() == policy.Allowed || len(forgiven) > 0 && c.WouldPassWithout(forgiven...)
 }
 
-// IsUnblocked reports whether a block entry has stopped the message, and no longer would.
+// IsUnblocked reports whether a block entry has stopped a message that is not forged, and nothing would stop it now.
 func (c Case) IsUnblocked() bool {
-	return c.outcome.Rule == policy.RuleBlock && c.Listing() != policy.Blocked
+	// The history has no author if From had several, and the block may be for any of them.
+	lacksAuthor := c.outcome.Size > 0 && c.outcome.Author == ""
+	return c.outcome.Rule == policy.RuleBlock && c.outcome.Proof != policy.Forged && !lacksAuthor && c.WouldPassWithout(policy.RuleBlock)
 }
 
 // WouldAllow reports whether the lists allow the message once an entry has moved to the allow list of an owner: the
@@ -213,11 +222,11 @@ func (c Case) Obstacles() []string {
 	})
 }
 
-// WouldPassWithout reports whether the message arrives if its sender is exempt from a rule.
-func (c Case) WouldPassWithout(rule string) bool {
+// WouldPassWithout reports whether the message arrives if its sender is exempt from these rules.
+func (c Case) WouldPassWithout(rules ...string) bool {
 	p, replay, score := c.adviser.Policy, c.replay(), c.outcome.To[c.place].Score
 	for _, f := range c.outcome.Findings {
-		if f.Rule == rule {
+		if slices.Contains(rules, f.Rule) {
 			score -= f.Score
 		}
 	}
@@ -226,7 +235,7 @@ func (c Case) WouldPassWithout(rule string) bool {
 	e := p.Effect(replay, &policy.Finding{Rule: policy.RuleForgiven})
 	return !e.Off && !e.Shadow && c.Listing() != policy.Blocked &&
 		weight.Under(policy.Thresholds{Quarantine: &quarantine, Reject: &reject}, score) == policy.Deliver &&
-		!slices.ContainsFunc(c.findStopping(replay), func(other string) bool { return other != rule })
+		!slices.ContainsFunc(c.findStopping(replay), func(other string) bool { return !slices.Contains(rules, other) })
 }
 
 func (c Case) replay() *policy.Case {
