@@ -308,7 +308,10 @@ func TestEveryViewOfAMessageBlocksAndWarnsOfForgery(t *testing.T) {
 	}
 }
 
-func TestNoteOfABlockIsBounded(t *testing.T) {
+// In real time, a busy machine would reach the search's limit.
+func TestNoteOfABlockIsBounded(t *testing.T) { smtptest.Bubble(t, testNoteOfABlockIsBounded) }
+
+func testNoteOfABlockIsBounded(t *testing.T) {
 	s := newBlockingSite(t)
 	var allowed []settings.Change
 	for i := range remedy.MostGaps + 5 {
