@@ -163,6 +163,9 @@ func (c Case) IsCovered() bool {
 	if c.outcome.Verdict == "refused_by_server" {
 		return false
 	}
+	if c.Listing() == policy.Allowed {
+		return true
+	}
 	var forgiven []string
 	replay := c.replay()
 	for _, f := range c.outcome.Findings {
@@ -170,7 +173,7 @@ func (c Case) IsCovered() bool {
 			forgiven = append(forgiven, f.Rule)
 		}
 	}
-	return c.Listing() == policy.Allowed || len(forgiven) > 0 && c.WouldPassWithout(forgiven...)
+	return len(forgiven) > 0 && c.WouldPassWithout(forgiven...)
 }
 
 // IsUnblocked reports whether a block entry has stopped a message that is not forged, and nothing would stop it now.
