@@ -82,7 +82,7 @@ vet: ## format and vet, also of the tests with real peers
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go' 2>/dev/null || echo .)); test -z "$$unformatted" || { echo "gofmt: $$unformatted"; exit 1; }
 	go vet -tags integration ./...
 
-lint: vet api ## formatting, vet, staticcheck, the workflows, the Python example, and the exported Go API
+lint: vet ## formatting, vet, staticcheck, the workflows and the Python example
 	go vet -C deploy ./...
 	go vet -C .ci/api .
 	go vet .ci/report.go

@@ -1,5 +1,5 @@
 // Command api fails if the exported Go API has changed in a way that breaks code written for a released
-// version. "make api" runs it, and so does "make lint".
+// version. "make api" runs it.
 //
 // The released API is kept as Go declarations with empty bodies. Unlike a commit they are in every copy of
 // the source, and unlike the compiler's export data every later Go reads them.
