@@ -1,35 +1,57 @@
 package stream_test
 
 import (
+	"fmt"
 	"testing"
 
 	samples "sluice/internal/testkit/released"
 	"sluice/policy"
+	"sluice/stream"
 )
 
 // A message was released before an upgrade, and its sender tries again after it.
 func TestReleasedKeyLetsItsMessagePass(t *testing.T) {
+	wantPassByReleasedKey(t, samples.Ninth, "api@partner.test", "held.eml", false)
+}
+
+// The key is that of the repaired message, so another repair would hold the message again.
+func TestReleasedKeyLetsARepairedMessagePass(t *testing.T) {
+	for name, byBDAT := range map[string]bool{"crcrlf": false, "mbox": false, "cr": true, "lf": true} {
+		t.Run(name, func(t *testing.T) {
+			wantPassByReleasedKey(t, samples.Twelfth, name+"@partner.test", "held-"+name+".eml", byBDAT)
+		})
+	}
+}
+
+// wantPassByReleasedKey checks that a sample is held until it is released by the key that r gave to the mail of that sender.
+func wantPassByReleasedKey(t *testing.T, r samples.Release, from, sample string, byBDAT bool) {
 	people := &deciders{}
 	s := startHolding(t, startServer(t, nil), people, func(c *config) {
+		c.BareNewline = stream.NormaliseBareNewline
 		c.more = func(all *policy.Settings) {
 			hold(all, people)
 			all.UserRules = []policy.UserRule{{Name: "offer", When: "true", Action: new(policy.Quarantine)}}
 		}
 	})
+	message := r.Read(t, sample)
 	attempt := func() string {
 		c := s.dial()
 		defer c.Quit()
-		c.Do("MAIL FROM:<api@partner.test>")
+		c.Do("MAIL FROM:<" + from + ">")
 		c.Do("RCPT TO:<ann@y.test>")
-		return c.Data(samples.Ninth.Read(t, "held.eml"))
+		if !byBDAT {
+			return c.Data(message)
+		}
+		c.Write(fmt.Sprintf("BDAT %d LAST\r\n%s", len(message), message))
+		return c.Reply()
 	}
 	wantReply(t, attempt(), "451 4.7.1 [user.offer]")
 	var answers struct {
 		Quarantine struct{ Held []struct{ ID, From string } } `json:"/quarantine"`
 	}
-	samples.Ninth.ReadJSON(t, "answers.json", &answers)
+	r.ReadJSON(t, "answers.json", &answers)
 	for _, h := range answers.Quarantine.Held {
-		if h.From == "api@partner.test" {
+		if h.From == from {
 			people.release("ann", h.ID)
 		}
 	}

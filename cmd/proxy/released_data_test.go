@@ -50,6 +50,7 @@ func judgeByFeedAndModel(t *testing.T, r released.Release) {
 			released.Ninth:    {"{fuzzy.campaign 3e4f0a30352bf7f4}", "{learned.score 0 of 320 good"},
 			released.Tenth:    {"{fuzzy.campaign 1998e51a25477758}", "{learned.score 0 of 320 good"},
 			released.Eleventh: {"{fuzzy.campaign 9232c8c73029b1dc}", "{learned.score 0 of 320 good"},
+			released.Twelfth:  {"{fuzzy.campaign 432da8e1c3f6dfab}", "{learned.score 0 of 320 good"},
 		}[r] {
 			if !strings.Contains(fmt.Sprint(got.Findings), want) {
 				t.Errorf("got %v, want %s", got.Findings, want)

@@ -34,6 +34,7 @@ const (
 	Ninth    Release = "12bc94a6"
 	Tenth    Release = "51097c69"
 	Eleventh Release = "7268f5f0"
+	Twelfth  Release = "f01e2b95"
 
 	// Trial has the samples that Third wrote for an installation without tenants. It has no tokens of its own.
 	Trial = Third + "/trial"
@@ -49,7 +50,7 @@ func Keys() seal.Keys { return seal.New([]byte("console-secret-of-the-released-s
 
 // Each runs f as a subtest for each release.
 func Each(t *testing.T, f func(t *testing.T, r Release)) {
-	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth, Eleventh} {
+	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth, Eleventh, Twelfth} {
 		t.Run(string(r), func(t *testing.T) { f(t, r) })
 	}
 }

@@ -30,6 +30,7 @@ func TestEachFormatHasAReleasedSample(t *testing.T) {
 		writer, isReleased := map[string]Release{
 			"0.1.0": Second, "0.2.0": Second, "0.3.0": Third, "0.4.0": Fourth, "0.5.0": Fifth,
 			"0.6.0": Sixth, "0.7.0": Seventh, "0.8.0": Eighth, "0.9.0": Ninth, "0.10.0": Tenth, "0.11.0": Eleventh,
+			"0.12.0": Twelfth,
 		}[since]
 		switch {
 		case !isReleased && since != version.Number:

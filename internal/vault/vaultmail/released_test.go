@@ -14,15 +14,15 @@ import (
 	"sluice/stream/wire"
 )
 
-// startReleasedRig returns a rig whose Courier has the vault of 0.11.0, on the day of its samples. The tenant firm has
+// startReleasedRig returns a rig whose Courier has the vault of a release, on the day of its samples. The tenant firm has
 // its domains, but no aliases any more.
-func startReleasedRig(t *testing.T, o options) *rig {
+func startReleasedRig(t *testing.T, release released.Release, o options) *rig {
 	t.Helper()
 	var tokens released.Tokens
-	released.Eleventh.ReadJSON(t, "tokens.json", &tokens)
-	key, began := regexp.MustCompile(`AGE-SECRET-KEY-\w+`).FindString(released.Eleventh.Read(t, "sluice.yaml")), time.Now()
+	release.ReadJSON(t, "tokens.json", &tokens)
+	key, began := regexp.MustCompile(`AGE-SECRET-KEY-\w+`).FindString(release.Read(t, "sluice.yaml")), time.Now()
 	v, err := vault.New(vault.Options{
-		Stores: store.NewSet(released.Eleventh.Store(t)), Settings: vault.Settings{Keys: []string{key}},
+		Stores: store.NewSet(release.Store(t)), Settings: vault.Settings{Keys: []string{key}},
 		Now: func() time.Time { return tokens.Time.Add(time.Since(began)) },
 	})
 	must(t, err)
@@ -51,7 +51,7 @@ func (r *rig) entryOf(shelf vault.Shelf, mailbox string) vault.Entry {
 // whose mail stays with its mailbox, while kim@branch.test was joined.
 func TestReleasedCardTellsAnAliasFromAJoinedAddress(t *testing.T) {
 	for mailbox, want := range map[string]string{"sue@firm.test": "sue@firm.test", "kim@firm.test": "kim@branch.test"} {
-		r := startReleasedRig(t, options{})
+		r := startReleasedRig(t, released.Eleventh, options{})
 		r.release(250, r.entryOf(vault.Held, mailbox))
 		if got := r.arrived(1)[0].To; !slices.Equal(got, []string{want}) {
 			t.Errorf("the mail of %s goes to %q, want %s", mailbox, got, want)
@@ -65,7 +65,7 @@ func TestReleasedMailWithBareNewlinesIsDelivered(t *testing.T) {
 	for name, setting := range map[string]stream.BareNewline{"normalise": stream.NormaliseBareNewline, "reject": stream.RejectBareNewline} {
 		for _, shelf := range []vault.Shelf{vault.Held, vault.Waiting, vault.Copy} {
 			t.Run(name+"/"+string(shelf), func(t *testing.T) {
-				r := startReleasedRig(t, options{setup: func(s *stream.Setup) { s.BareNewline = setting }})
+				r := startReleasedRig(t, released.Eleventh, options{setup: func(s *stream.Setup) { s.BareNewline = setting }})
 				e := r.entryOf(shelf, "lea@firm.test")
 				var reply wire.Reply
 				var err error
@@ -88,4 +88,18 @@ func TestReleasedMailWithBareNewlinesIsDelivered(t *testing.T) {
 			})
 		}
 	}
+}
+
+// 0.12.0 has stored a message that begins with the line of an mbox. That line must not end the header.
+func TestReleasedMailKeepsTheFieldForItsMboxLine(t *testing.T) {
+	r := startReleasedRig(t, released.Twelfth, options{})
+	r.release(250, r.entryOf(vault.Held, "sue@firm.test"))
+	fieldsAbove(t, r.arrived(1)[0].Content, "\r\nX-Mailbox-Line: "+released.Twelfth.Read(t, "stored-mbox.eml"))
+}
+
+// 0.12.0 has accepted this message by BDAT, although its server lacked CHUNKING. It is stored without a last line end.
+func TestReleasedMailWithoutALastLineEndIsDelivered(t *testing.T) {
+	r := startReleasedRig(t, released.Twelfth, options{})
+	r.release(250, r.entryOf(vault.Held, "lea@firm.test"))
+	fieldsAbove(t, r.arrived(1)[0].Content, released.Twelfth.Read(t, "stored-unended.eml"))
 }
