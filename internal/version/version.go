@@ -13,7 +13,7 @@ import (
 
 // Number is the release that this tree is, or will become. After a change, this package's tests name
 // the documents that repeat it.
-const Number = "0.12.0"
+const Number = "0.13.0"
 
 //go:embed commit.txt
 var archived string
