@@ -241,9 +241,10 @@ func (e *mailEntities) Open(p *mime.Part) {
 func (e *mailEntities) body() *body { return (*body)(e.entities) }
 
 // Defect passes on a defect, unless the file was only guessed to be mail and the defect suggests
-// that it is not. RuleFrom is never reported: web pages saved as MIME have no author.
+// that it is not. RuleFrom is never reported: web pages saved as MIME have no author. Nor is RuleLine,
+// as no server changes the lines in a file.
 func (e *mailEntities) Defect(p *mime.Part, d mime.Defect) {
-	if d.Rule != mime.RuleFrom && (!e.guessed || d.Class == mime.Exhausted) {
+	if d.Rule != mime.RuleFrom && d.Rule != mime.RuleLine && (!e.guessed || d.Class == mime.Exhausted) {
 		e.entities.Defect(p, d)
 	}
 }

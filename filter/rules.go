@@ -133,6 +133,7 @@ func (b *body) note(f policy.Finding, slight bool) {
 		f.File = p.File()
 	}
 	if r := contentRuleByName[f.Rule]; r != nil {
+		f.Text = cmp.Or(f.Text, r.Reply)
 		if r.Force != policy.Deliver {
 			f.Force, f.Class = r.Force, policy.Plain // the rule says by itself what is done
 		}

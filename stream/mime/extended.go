@@ -155,6 +155,9 @@ func (p *params) continued(q *param, list []section) {
 	if gap < len(first) || len(first) < len(sorted) {
 		p.note(Ambiguous, "sections")
 	}
+	if gap == 0 && len(q.values) > 0 { // QUIRK: Python's package email takes a value without a number for the first section
+		p.joined(q, slices.Concat([]section{{value: []byte(q.values[0])}}, first))
+	}
 	p.joined(q, first[:gap])
 	p.joined(q, first)
 	if len(first) < len(sorted) {

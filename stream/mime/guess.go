@@ -105,7 +105,7 @@ func (r *reader) forkIdentity(b []byte) {
 	part.Parent, part.View, part.Encoding, part.Doubtful = o.top().node.part, o.view, "", true
 	part.Path = otherPath(l.part, o.view)
 	n := p.openPart(part, o.depth())
-	n.digest = l.node.digest
+	n.digest, n.cut = l.node.digest, l.node.cut
 	n.setBounds(l.node.bounds)
 	o.enter(n)
 	o.again(b)

@@ -34,6 +34,10 @@ const (
 // according to measured time. DefaultWork octets take about two seconds.
 const lineWork = 10
 
+// passedOnWork is what each octet adds to Work if a field is read again as servers pass it on: 1,024. That allows
+// 256 KiB, enough for a hundred of the longest names.
+const passedOnWork = 1024
+
 // boundarySize is the longest boundary that is compared, in octets: RFC 2046
 // section 5.1.1 allows 70, real mail has up to a few hundred. The rest of a longer
 // one is ignored.

@@ -183,6 +183,7 @@ func (r *reader) boundary(b []byte) bool {
 		r.take(b, m.exact)
 		return true
 	}
+	r.forkCut(b, t)
 	r.forkWild(b, t)
 	return false
 }
@@ -212,6 +213,22 @@ func (r *reader) forkStrict(b []byte, at int) bool {
 		o.body(b)
 	}
 	return false
+}
+
+// forkCut follows the reading in which a multipart has its cut boundary. It begins only at a line that is no
+// boundary line otherwise, as good mail has boundary=----=_Part without quotes.
+func (r *reader) forkCut(b, token []byte) {
+	for at := range r.stack {
+		fr := &r.stack[at]
+		if len(fr.node.cut) == 0 || fr.triedCut || !bytes.HasPrefix(token, fr.node.cut) {
+			continue
+		}
+		fr.triedCut = true
+		if o := r.fork(); o != nil {
+			o.stack[at].decided, o.stack[at].prefix = fr.node.cut, prefixYes
+			o.take(b, match{at: at, bound: fr.node.cut})
+		}
+	}
 }
 
 // wildSize is the longest boundary that is accepted without being in the header: 250 octets, far

@@ -13,6 +13,7 @@ type params struct {
 	value   string // the media type or disposition as written, without comments
 	list    []*param
 	defects []Defect
+	strict  *params // see parseStrictly
 }
 
 // A param is one parameter with every value that a program may take for it.
@@ -37,7 +38,7 @@ func (p *params) get(name string) []string {
 // names returns the possible file names in a field. Values that are not UTF-8 are left out, as
 // their decoded form is another value.
 func (p *params) names() (list []string) {
-	for _, v := range slices.Concat(p.get("filename"), p.get("name")) {
+	for _, v := range slices.Concat(p.get("filename"), p.get("name"), p.strict.get("filename"), p.strict.get("name")) {
 		if v != "" && utf8.ValidString(v) && !slices.Contains(list, v) {
 			list = append(list, v)
 		}
@@ -64,14 +65,28 @@ func parseParams(value []byte, limit int) *params {
 	s.scan()
 	p.value = strings.Trim(s.token.String(), ","+paramBlanks)
 	p.gather(s.raw, true)
+	p.strict = parseStrictly(value, s.raw, limit)
 	if s.met {
 		p.note(Low, "comment")
 		blind := paramScanner{b: value, limit: limit, note: func(Class, string) {}}
 		blind.scan()
 		p.gather(blind.raw, false)
 	}
-	p.gather(afterSeparators(value, limit), false)
+	separated := afterSeparators(value, limit)
+	p.gather(separated, false)
+	if len(s.raw) == limit || len(separated) == limit || bytes.Count(value, []byte(";")) >= limit {
+		p.defects = append(p.defects, Defect{RuleLost, Exhausted, "too many parameters"})
+	}
 	return p
+}
+
+// FirstWord returns the first token or quoted string of a structured field, after any comments.
+func FirstWord(value []byte) []byte {
+	s := paramScanner{b: unfold(value), comments: true, note: func(Class, string) {}}
+	if s.blanks(); len(s.b) == 0 {
+		return nil
+	}
+	return s.word()
 }
 
 // afterSeparators returns the parameters with a boundary or a name that follow any semicolon or
@@ -105,13 +120,16 @@ func afterSeparators(value []byte, limit int) (list []rawParam) {
 const separatedSize = 4 << 10
 
 // plainOrQuoted returns the readings of the value that b begins with: up to the closing quote, or
-// up to the next semicolon. Some programs ignore a quote that does not close.
+// up to the next semicolon. Some programs ignore a quote that does not close, or has text after it.
 func plainOrQuoted(b []byte) (forms [][]byte) {
 	if len(b) > 0 && b[0] == '"' {
-		if end := quoteEnd(b[1:]); end >= 0 {
+		end := quoteEnd(b[1:])
+		if end < 0 {
+			end = len(b) - 1
+		} else if after, _, _ := bytes.Cut(b[2+end:], []byte{';'}); blank(after) {
 			return unescapings(b[1 : 1+end])
 		}
-		forms = unescapings(b[1:])
+		forms = unescapings(b[1 : 1+end])
 	}
 	b, _, _ = bytes.Cut(b, []byte{';'})
 	return append(forms, bytes.TrimRight(b, paramBlanks))
@@ -360,6 +378,7 @@ func unescape(b []byte, kind func(byte) bool) []byte {
 	return out
 }
 
-// isSpecial reports whether c may only stand in a quoted string (tspecials in RFC 2045 section
-// 5.1).
-func isSpecial(c byte) bool { return strings.IndexByte(`()<>@,;:\"/[]?=`, c) >= 0 }
+// specials may only stand in a quoted string (tspecials in RFC 2045 section 5.1).
+const specials = `()<>@,;:\"/[]?=`
+
+func isSpecial(c byte) bool { return strings.IndexByte(specials, c) >= 0 }

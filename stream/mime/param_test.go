@@ -33,7 +33,7 @@ func TestParams(t *testing.T) {
 		{`a; filename="C:\dir\a.exe"`, "a", "filename", []string{"C:dira.exe", `C:\dir\a.exe`}, ""},
 		{`a; filename="C:\\d\a.exe"`, "a", "filename", []string{`C:\da.exe`, `C:\\d\a.exe`, `C:\d\a.exe`}, ""},
 		{`a; filename="a\".exe"`, "a", "filename", []string{`a".exe`, "a.exe", `a\".exe`, `a\.exe`, `a\`}, ""},
-		{`a; filename="a"b.exe; x=y`, "a", "filename", []string{"a", "ab.exe", `a"b.exe`, "ab.exe"}, "junk"},
+		{`a; filename="a"b.exe; x=y`, "a", "filename", []string{"a", "ab.exe", `a"b.exe`, `"a"b.exe`}, "junk"},
 		{`a; filename="a.exe; x=y`, "a", "filename", []string{"a.exe", "a.exe; x=y", `"a.exe`}, "no end"},
 		{`a; filename="a.exe; x=y`, "a", "x", []string{"y"}, "no end"},
 		{`a; filename=my file.exe; x=y`, "a", "filename", []string{"my", "my file.exe"}, "junk"},

@@ -43,6 +43,7 @@ type frame struct {
 	strict   bool   // after an LF without CR there is no boundary line
 	passed   uint32 // undecided: the boundaries that were ruled out, as bits by index in bounds
 	tried    bool   // undecided: a boundary that is not in the header was tried in another reading
+	triedCut bool   // the node's cut boundary was tried in another reading
 }
 
 // A phase is a place in a multipart.
@@ -76,6 +77,7 @@ type node struct {
 	bare     bool     // an encoding is declared, but the content is not encoded (see forkIdentity)
 	bounds   [][]byte // the boundaries that programs may read in the header, the likeliest first
 	text     []byte   // holds bounds
+	cut      []byte   // see content.cut
 }
 
 func (r *reader) init(f *feed) {

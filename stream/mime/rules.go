@@ -4,6 +4,7 @@ package mime
 const (
 	RuleHeaderEnd  = "mime.header_end"
 	RuleField      = "mime.field"
+	RuleLine       = "mime.line"
 	RuleDuplicate  = "mime.duplicate"
 	RuleParam      = "mime.param"
 	RuleBoundary   = "mime.boundary"
@@ -26,6 +27,7 @@ const (
 	RuleEncrypted  = "encrypted.mail"
 	RuleFrom       = "from.multiple"
 	RuleHeader     = "limit.header"
+	RuleLost       = "limit.field"
 	RuleParts      = "limit.parts"
 	RuleDepth      = "limit.depth"
 	RuleOutput     = "limit.output"

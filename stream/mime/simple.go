@@ -53,7 +53,7 @@ func simpleValue(b []byte) (value, rest []byte, more, ok bool) {
 	value, rest, more = bytes.Cut(b, []byte(";"))
 	ok = len(bytes.TrimLeft(b, " \t\r\n")) == len(b)
 	value = bytes.Trim(value, " \t\r\n")
-	return value, rest, more, ok && len(value) > 0 && isOf(value, &tokenOctets, "=/:")
+	return value, rest, more, ok && len(value) > 0 && isOf(value, &tokenOctets, "") && bytes.IndexByte(value, '*') < 0
 }
 
 // isOf reports whether all octets of b are in set or in more.

@@ -12,6 +12,9 @@ var Content = Table{
 	// Structure. Mail that programs read differently is scored, as good mail rarely is.
 	{Name: "mime.header_end", Score: 2, Class: policy.Ambiguous, Reason: ambiguous, Text: "Mail clients may disagree about where the header ends."},
 	{Name: "mime.field", Score: 0.5, Reason: malformed, Text: "A header line is not a field, or the name of a field contains spaces or control characters."},
+	{Name: "mime.line", Score: 3, Class: policy.OverLimit, Reason: malformed,
+		Reply: "From or a Content field has a NUL, or a line of more than 998 octets",
+		Text:  "From, Content-Transfer-Encoding or the Content-Type of a multipart has a NUL or a line of more than 998 octets. Mail servers change such a line."},
 	{Name: "mime.duplicate", Score: 2, Class: policy.Ambiguous, Reason: ambiguous,
 		Text: "Content-Type or another field that describes the content appears twice."},
 	{Name: "mime.param", Score: 2, Class: policy.Ambiguous, Reason: ambiguous, Text: "A parameter of a header field is malformed or has several values."},
@@ -37,6 +40,9 @@ var Content = Table{
 	{Name: "encrypted.mail", Reason: encrypted, Text: "The message is encrypted (S/MIME, PGP)."},
 	{Name: "from.multiple", Score: 1, Reason: noAuthor, Text: "From has several addresses, or none."},
 	{Name: "limit.header", Score: 3, Class: policy.Ambiguous, Reason: tooMuchContent, Text: "A header is too large to be read completely."},
+	{Name: "limit.field", Class: policy.OverLimit, Reason: malformed,
+		Reply: "From or a Content field is too large, has too many values, or is in too large a header",
+		Text:  "From or a field that describes the content was not read completely. It is too large, has too many values, or is in too large a header."},
 	{Name: "limit.parts", Score: 3, Class: policy.OverLimit, Reason: tooMuchContent, Text: "The message has too many parts to be read completely."},
 	{Name: "limit.submitted", Score: 3, Class: policy.OverLimit, Reason: tooMuchContent, Text: "Scripts and links contain too many files to scan them all."},
 

@@ -1,0 +1,69 @@
+package mime
+
+import (
+	"bytes"
+	"iter"
+)
+
+// In a mask, these stand for:
+const (
+	MaskedWord      = "\x01" // each octet of an encoded word
+	maskedQuoted    = "\x02" // each octet between quotes
+	maskedOpenQuote = "\x03" // a quote that does not close
+)
+
+// Masks returns copies of an unfolded structured field in which only its structure is left, at the same offsets.
+// Comments and control characters are blanks. A parenthesis that does not close stays.
+//
+// QUIRK: for Python's package email, nothing in an encoded word begins a comment or ends a quoted string. So a field
+// with such words has a second mask.
+func Masks(value []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		if yield(newMask(value, false)) && bytes.Contains(value, []byte("=?")) {
+			yield(newMask(value, true))
+		}
+	}
+}
+
+func newMask(value []byte, words bool) []byte {
+	mask := bytes.Clone(value)
+	for i, c := range mask {
+		mask[i] = max(c, ' ')
+	}
+	if words {
+		maskWords(mask)
+	}
+	quotes, comments := true, true // after one that does not close, none is sought, so that the time stays linear
+	for i := 0; i < len(mask); i++ {
+		switch c := mask[i]; {
+		case c == '"' && quotes:
+			end := quoteEnd(mask[i+1:])
+			if quotes = end >= 0; quotes {
+				fill(mask[i+1:i+1+end], maskedQuoted[0])
+				i += 1 + end
+			} else {
+				mask[i] = maskedOpenQuote[0]
+			}
+		case c == '(' && comments:
+			end := commentEnd(mask[i:])
+			if comments = end >= 0; comments {
+				fill(mask[i:i+end], ' ')
+			}
+		}
+	}
+	return mask
+}
+
+func maskWords(mask []byte) {
+	rest := mask[:bytes.LastIndex(mask, []byte("?="))+len("?=")]
+	for at, n, _ := findWord(rest, true); n > 0; at, n, _ = findWord(rest, true) {
+		fill(rest[at:at+n], MaskedWord[0])
+		rest = rest[at+n:]
+	}
+}
+
+func fill(b []byte, c byte) {
+	for i := range b {
+		b[i] = c
+	}
+}
