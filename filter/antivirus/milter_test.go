@@ -423,7 +423,7 @@ func TestMilterMessage(t *testing.T) {
 		{"nothing", "", nil, ""},
 		{"no header", "\r\nbody", nil, "body"},
 		{"no field", "A: b\r\nhello there\r\nC: d\r\n", []string{"A: b"}, "hello there\r\nC: d\r\n"},
-		{"a blank first", " A: b\r\n", nil, " A: b\r\n"},
+		{"a blank first", " a\r\nB: c\r\n", []string{"X-Mailbox-Line:  a", "B: c"}, ""},
 		{"a blank in the name", "A b: c\r\n", nil, "A b: c\r\n"},
 		{"a long field", "A:" + long + "\r\nB: c\r\n\r\n", []string{"A:" + long[:maxMilterField], "B: c"}, ""},
 		{"the line of an mbox", "From a Mon Jan  4 10:00:00 2027\r\nA: b\r\n\r\nc", []string{"X-Mailbox-Line: From a Mon Jan  4 10:00:00 2027", "A: b"}, "c"},

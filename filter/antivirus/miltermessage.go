@@ -6,16 +6,13 @@ import (
 	"io"
 	"strings"
 
+	"sluice/internal/mail/headerline"
 	"sluice/internal/mail/mboxline"
 )
 
 // maxMilterField is the most that a milter gets of a header field, in octets: 60 KiB. libmilter
 // ends the conversation at a packet of 64 KiB or more.
 const maxMilterField = 60 << 10
-
-// longestFieldName is the longest name of a header field, in octets: a whole line (RFC 5322
-// section 2.1.1).
-const longestFieldName = 998
 
 // A milterMessage reads a message as milters get it: header fields, then the body.
 type milterMessage struct {
@@ -31,7 +28,7 @@ func newMilterMessage(in io.Reader) *milterMessage {
 // next reads the next field, and reports whether there was one. As in Postfix, the header ends at
 // the first line that is not a field. If that line is not empty, it begins the body.
 func (m *milterMessage) next() (bool, error) {
-	start, err := m.in.Peek(longestFieldName)
+	start, err := m.in.Peek(headerline.Longest)
 	if err != nil && err != io.EOF {
 		return false, err
 	}
@@ -43,10 +40,10 @@ func (m *milterMessage) next() (bool, error) {
 		m.in = bufio.NewReaderSize(io.MultiReader(strings.NewReader(mboxline.Field+": "), m.in), chunkSize)
 		return m.next()
 	}
-	colon := bytes.IndexAny(start, ":\n")
-	if colon <= 0 || start[colon] != ':' || bytes.IndexFunc(bytes.TrimRight(start[:colon], " \t"), notInName) >= 0 {
+	if !headerline.IsField(start) {
 		return false, nil
 	}
+	colon := bytes.IndexByte(start, ':')
 	m.name = append(m.name[:0], bytes.TrimRight(start[:colon], " \t")...)
 	m.text = m.text[:0]
 	if _, err := m.in.Discard(colon + 1); err != nil {
@@ -97,6 +94,3 @@ func cutNewline(b []byte) (rest []byte, found bool) {
 	}
 	return bytes.CutPrefix(b, []byte("\n"))
 }
-
-// notInName reports whether c cannot stand in the name of a field (RFC 5322 section 2.2).
-func notInName(c rune) bool { return c <= ' ' || c > '~' }
