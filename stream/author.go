@@ -77,7 +77,7 @@ func readFrom(header []byte) *sender.From {
 func mailboxesIn(from *sender.From) (all []policy.Mailbox) {
 	for _, field := range from.Fields {
 		for _, m := range field.Boxes {
-			if len(m.Local) > 0 && len(m.Domain) > 0 {
+			if len(m.Local) > 0 {
 				all = append(all, policy.Mailbox{Local: string(m.Local), Domain: string(m.Domain)})
 			}
 		}

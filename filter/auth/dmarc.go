@@ -46,7 +46,7 @@ func (s *scanner) assessAuthors(ctx context.Context, e *evidence) verdict {
 	}
 	worst := verdict{Identity: filter.Identity{Method: "dmarc", Result: permerror, Reason: "From has not one domain"}}
 	if s.authors.tooMany {
-		worst.severity, worst.why = tagged, "From has too many addresses"
+		worst.severity, worst.why = tagged, "From has too many addresses, or the header is too large"
 	}
 	for i := range s.lookups.policies {
 		if v := s.assess(ctx, &s.lookups.policies[i], e); v.severity > max(worst.severity, vouched) {

@@ -185,12 +185,12 @@ func TestSenderOfLargeHeader(t *testing.T) {
 }
 
 func checkAuthors(t *testing.T, from string) {
-	a := findAuthors(sender.ReadFrom([][]byte{[]byte(from)}))
+	a := findAuthors(sender.ReadFrom([][]byte{[]byte(from)}), nil)
 	if len(a.domains) > mostDomains || slices.ContainsFunc(a.domains, func(d string) bool { return d == "" || dkim.Domain(d) != d }) {
 		t.Errorf("%q: %+v", from, a)
 	}
 	// Nothing that follows a complete address hides it.
-	if a = findAuthors(sender.ReadFrom([][]byte{[]byte("Bank <a@reject.test> " + from)})); !slices.Contains(a.domains, "reject.test") {
+	if a = findAuthors(sender.ReadFrom([][]byte{[]byte("Bank <a@reject.test> " + from)}), nil); !slices.Contains(a.domains, "reject.test") {
 		t.Errorf("%q hides the author: %+v", from, a)
 	}
 }

@@ -241,7 +241,7 @@ func TestAuthor(t *testing.T) {
 	} {
 		m := new(dkim.Message)
 		m.Write([]byte(fields + "\r\n\r\n"))
-		if got := findAuthors(sender.ReadFrom(m.Values("from"))); got.only() != want {
+		if got := findAuthors(sender.ReadFrom(m.Values("from")), nil); got.only() != want {
 			t.Errorf("%q: %+v, want %q", fields, got, want)
 		}
 		if want != "" {
@@ -272,7 +272,7 @@ func TestCuts(t *testing.T) {
 func TestLargeHeader(t *testing.T) {
 	for header, want := range map[string][]string{
 		"From: ann@reject.test\r\n" + strings.Repeat("X: 1\r\n", 50_000): {ruleHeader, ruleForged, ruleNobody},
-		strings.Repeat("X: 1\r\n", 50_000) + "From: ann@reject.test\r\n": {ruleHeader, ruleNobody},
+		strings.Repeat("X: 1\r\n", 50_000) + "From: ann@reject.test\r\n": {ruleHeader, ruleUnproven, ruleNobody},
 	} {
 		got := filtertest.Run(t, Module{Resolver: world()}, message(signed(t, header+"\r\nHello\r\n", "reject.test")))
 		if rules := filtertest.Rules(got.Findings); !slices.Equal(rules, want) {

@@ -30,9 +30,8 @@ func newFrom(field *sender.Field, long bool) from {
 	if long {
 		f.addresses = append(f.addresses, "")
 	}
-	for _, b := range field.Boxes[:min(len(field.Boxes), sender.MostPlain)] {
-		m := b.Mailbox
-		if len(m.Domain) == 0 || field.Encoded {
+	for _, m := range field.Boxes[:min(len(field.Boxes), sender.MostPlain)] {
+		if field.Encoded {
 			continue
 		}
 		box := policy.Mailbox{Local: strings.Trim(string(m.Local), `"`), Domain: string(m.Domain)}

@@ -11,14 +11,14 @@ import (
 
 func TestReadFrom(t *testing.T) {
 	for value, want := range map[string]string{
-		"Doe, Jo\r\n <jo@x.test>, (Bo) bo@y.test": "Jo|jo|x.test|x.test Bo|bo|y.test|",
-		"Jo <jo@x.test> <bo@y.test>":              "Jo|bo|y.test|x.test",
-		"=?utf-8?q?Jo_=3Cjo=40x.test=3E?=":        "Jo|jo|x.test|x.test",
+		"Doe, Jo\r\n <jo@x.test>, (Bo) bo@y.test": "Jo|jo|x.test Bo|bo|y.test",
+		"Jo <jo@x.test> <bo@y.test>":              "Jo|bo|y.test",
+		"=?utf-8?q?Jo_=3Cjo=40x.test=3E?=":        "Jo|jo|x.test",
 		"nobody:;":                                "",
 	} {
 		var got []string
 		for _, b := range ReadFrom([][]byte{[]byte(value)}).Fields[0].Boxes {
-			got = append(got, fmt.Sprintf("%s|%s|%s|%s", b.Name, b.Local, b.Domain, b.First))
+			got = append(got, fmt.Sprintf("%s|%s|%s", b.Name, b.Local, b.Domain))
 		}
 		if strings.Join(got, " ") != want {
 			t.Errorf("%q: %q, want %q", value, got, want)
