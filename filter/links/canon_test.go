@@ -128,7 +128,7 @@ func TestRegistered(t *testing.T) {
 	for host, want := range map[string]string{
 		"example.com": "example.com", "www.example.com": "example.com", "a.b.example.co.uk": "example.co.uk",
 		"com": "com", "127.0.0.1": "127.0.0.1", "::1": "::1", "a.b.nosuchtop": "b.nosuchtop",
-		"a.xn--bcher-kva.xn--p1ai": "xn--bcher-kva.xn--p1ai",
+		"a.xn--bcher-kva.xn--p1ai": "xn--bcher-kva.xn--p1ai", "": "", "partner.test.": "partner.test.",
 	} {
 		if got := registered(host); got != want {
 			t.Errorf("%q: %q, want %q", host, got, want)
