@@ -64,6 +64,9 @@ func TestReadHeader(t *testing.T) {
 		"Received:by mx.test\r\n": {received: 1},
 		":\r\nReceived: x\r\n":    {received: 1},
 		"A: b\r\nAuthentication-Results: mx.test; spf=pass\r\n c\r\nB: d\r\n": {forgedAuthres: [][2]int{{6, 53}}},
+		"Authentication-Results: (a (b;) \\)) mx.test(c);\r\n":                {forgedAuthres: [][2]int{{0, 49}}},
+		"Authentication-Results: \x00a;\r\n mx.test;\r\n":                     {forgedAuthres: [][2]int{{0, 40}}},
+		"Authentication-Results: (mx.test) other.test;\r\n":                   {},
 		"authentication-results:\r\n \"MX.test\" 1;\r\n":                      {forgedAuthres: [][2]int{{0, 40}}},
 		"Authentication-Results: mx.test.example; a\r\n":                      {},
 	} {
