@@ -82,14 +82,14 @@ vet: ## format and vet, also of the tests with real peers
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go' 2>/dev/null || echo .)); test -z "$$unformatted" || { echo "gofmt: $$unformatted"; exit 1; }
 	go vet -tags integration ./...
 
-lint: vet ## formatting, vet, staticcheck, the workflows and the Python example
+lint: vet ## formatting, vet, staticcheck, the workflows and the Python files
 	go vet -C deploy ./...
 	go vet -C .ci/api .
 	go vet .ci/report.go
 	GOGC=400 GOMEMLIMIT=3GiB go tool staticcheck -tags integration ./...
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yml
-	pyflakes3 examples/bulk
-	mypy --strict --cache-dir=/dev/null examples/bulk
+	pyflakes3 examples/bulk cmd/proxy/testdata
+	mypy --strict --cache-dir=/dev/null examples/bulk cmd/proxy/testdata
 
 api: ## code that was written for a released version's Go packages must still compile
 	go run -C .ci/api . ../.. $(addprefix ../../,$(wildcard testdata/released/api.txt testdata/released/*/api.txt))
