@@ -18,6 +18,7 @@ type section struct {
 // gather adds the parameters in raw, which are one way to split a field. first: it is the
 // first way, so parameters with two values are recorded as a defect.
 func (p *params) gather(raw []rawParam, first bool) {
+	p.most = max(p.most, len(raw))
 	plain, extended := map[string]bool{}, map[string]bool{}
 	sections := map[string][]section{}
 	for _, r := range raw {

@@ -13,6 +13,7 @@ type params struct {
 	value   string // the media type or disposition as written, without comments
 	list    []*param
 	defects []Defect
+	most    int     // parameters in one way to split the field
 	strict  *params // see parseStrictly
 }
 
@@ -72,9 +73,8 @@ func parseParams(value []byte, limit int) *params {
 		blind.scan()
 		p.gather(blind.raw, false)
 	}
-	separated := afterSeparators(value, limit)
-	p.gather(separated, false)
-	if len(s.raw) == limit || len(separated) == limit || bytes.Count(value, []byte(";")) >= limit {
+	p.gather(afterSeparators(value, limit), false)
+	if max(p.most, p.strict.most) == limit {
 		p.defects = append(p.defects, Defect{RuleLost, Exhausted, "too many parameters"})
 	}
 	return p

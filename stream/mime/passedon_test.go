@@ -79,6 +79,7 @@ func TestFieldsThatCannotBeJudged(t *testing.T) {
 		{"many long lines", strings.Repeat("Content-Name: a"+long+"\n", 300) + "A: b", RuleLost},
 
 		{"another long field", "References:" + long + "\x00", ""},
+		{"many semicolons", "Content-Type: text/plain" + strings.Repeat(";", 300), ""},
 		{"a long type", "Content-Type: text/plain" + long, ""},
 		{"a multipart's long name", multipart + "\nContent-Disposition: inline" + long, ""},
 		{"a From of many short lines", "From: a@x.test" + strings.Repeat("\n (a)", 500), ""},

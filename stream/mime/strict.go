@@ -19,7 +19,7 @@ func parseStrictly(value []byte, usual []rawParam, limit int) *params {
 		}
 		s := strictScanner{value: value, mask: mask}
 		var raw []rawParam
-		for range limit {
+		for len(raw) < limit {
 			if s.upTo(semicolon); !s.skip(';') {
 				break
 			}
