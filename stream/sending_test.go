@@ -193,3 +193,13 @@ func TestDestinationsByRouteAndWrap(t *testing.T) {
 	}
 	s.messages(0)
 }
+
+// Mail in the vault has had its 250, so it reaches a recipient that strangers may not name.
+func TestSendToFoldedLetter(t *testing.T) {
+	s := startSluice(t, startServer(t, nil))
+	m := sendingTo(strings.NewReader("Subject: x\r\n\r\n"), "\u017fam")
+	m.Mail.SMTPUTF8 = true
+	if replies, err := s.server.Send(t.Context(), m); err != nil || !slices.Equal(codesOf(replies), []int{250}) {
+		t.Errorf("got %v, %v", replies, err)
+	}
+}

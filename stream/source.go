@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"strings"
 	"time"
 
 	"sluice/filter"
@@ -68,7 +69,14 @@ func (stranger) place(tx *transaction, a *ask) {
 	if a.reply == wire.ReplyRelayDenied && tx.session.isPublic() && !p.Incomplete() && (p.Shadow(nil, nil) || tx.session.isLocalAtSharedPort()) {
 		a.reply = wire.ReplyRelayDeniedSoft
 	}
+	if a.reply.Code == 0 && strings.ContainsAny(a.given.Local(), foldedLetters) {
+		a.reply = wire.ReplyFoldedLetter
+	}
 }
+
+// foldedLetters are the long s, the Kelvin sign and the Latin ligatures from ff to st. Postfix folds them into ASCII, so
+// it would deliver to a mailbox whose settings have not applied. It also folds ß, but real addresses have that.
+const foldedLetters = "\u017f\u212a\ufb00\ufb01\ufb02\ufb03\ufb04\ufb05\ufb06"
 
 // isLocalAtSharedPort reports whether a loopback or private client has come to a port that we share with the mail server.
 // It probably wants that server, whose addresses lead to us while it is stopped.

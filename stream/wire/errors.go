@@ -16,8 +16,6 @@ var (
 	ErrPathLong = errors.New("path too long")
 	// ErrRouting: a recipient's local part asks its server to relay to another host.
 	ErrRouting = errors.New("routing in local part")
-	// ErrFolded: a recipient's local part has a letter that its server may take for other letters.
-	ErrFolded = errors.New("letter in local part is folded")
 	// ErrUTF8: a path has UTF-8, but MAIL has no parameter SMTPUTF8 (RFC 6531 section 3.5).
 	ErrUTF8 = errors.New("address needs SMTPUTF8")
 	// ErrParameter: a parameter is unknown, or was not offered and cannot be

@@ -294,7 +294,7 @@ func FuzzParseRcpt(f *testing.F) {
 	f.Add([]byte("TO:<a%c@b>"), uint32(0))
 	f.Fuzz(func(t *testing.T, arg []byte, offered uint32) {
 		r, err := ParseRcpt(arg, Extensions(offered))
-		if err != nil && err != ErrRouting && err != ErrFolded { // relay clients may use such a recipient, so it must be whole
+		if err != nil && err != ErrRouting { // relay clients may use such a recipient, so it must be whole
 			if r != (Rcpt{}) || ReplyForParse(err).Class() != 5 {
 				t.Fatalf("%q: %v", arg, err)
 			}

@@ -17,8 +17,8 @@ type Rcpt struct {
 // NOTIFY=NEVER". offered are the extensions that this transaction may use.
 // Without DSN, its parameters are checked and dropped, as in ParseMail. Without
 // SMTPUTF8, a path in UTF-8 gives ErrUTF8; so leave SMTPUTF8 out if MAIL did
-// not have it as a parameter. With ErrRouting and ErrFolded the Rcpt is complete,
-// for clients that may relay.
+// not have it as a parameter. With ErrRouting the Rcpt is complete, for clients
+// that may relay.
 func ParseRcpt(arg []byte, offered Extensions) (Rcpt, error) {
 	if !foldPrefix(arg, "TO:") {
 		return Rcpt{}, ErrSyntax
@@ -37,9 +37,6 @@ func ParseRcpt(arg []byte, offered Extensions) (Rcpt, error) {
 	if strings.ContainsAny(to.local, routingOctets) {
 		return r, ErrRouting
 	}
-	if strings.ContainsAny(to.local, foldedLetters) {
-		return r, ErrFolded
-	}
 	return r, nil
 }
 
@@ -47,11 +44,6 @@ func ParseRcpt(arg []byte, offered Extensions) (Rcpt, error) {
 // "a%c.example@b.example". A server that trusts our address would relay such mail for
 // anybody. Postfix and Exim, too, refuse these octets from strangers.
 const routingOctets = "@%!"
-
-// foldedLetters are the long s, the Kelvin sign and the Latin ligatures from ff to st. Postfix folds them
-// into ASCII, so it would deliver to a mailbox whose settings have not applied. It also folds ß,
-// but real addresses have that.
-const foldedLetters = "\u017f\u212a\ufb00\ufb01\ufb02\ufb03\ufb04\ufb05\ufb06"
 
 var rcptParams = []paramRule[Rcpt]{
 	{"NOTIFY", DSN, true, (*Rcpt).setNotify},

@@ -88,6 +88,9 @@ var (
 var (
 	ReplyNeedsUTF8 = own(550, "5.6.7", "Address needs SMTPUTF8",
 		"an alias leads to a UTF-8 address, and the sender has not given the `SMTPUTF8` parameter", "")
+	ReplyFoldedLetter = own(553, "5.1.3", "Address has a ligature, a long s or a Kelvin sign; write plain letters",
+		"`RCPT` with such a letter before the `@`, as in `ſam@y.test`. Postfix would deliver it to `sam`, whose settings would not have applied. Relay clients may use such an address in other domains",
+		"type the address instead of copying it from a document")
 	ReplySyntax        = own(500, "5.5.2", "Syntax error", "a command line that is too long, or has a CR in the middle", "fix the sending program")
 	ReplyArgument      = own(501, "5.5.4", "Bad argument", "a command with a malformed argument, or with one that it must not have", "fix the sending program")
 	ReplyVerb          = own(502, "5.5.1", "Command not implemented", "a command that Sluice does not support", "fix the sending program")
@@ -111,9 +114,6 @@ var parseReplies = []struct {
 	{ErrPath, own(501, "5.1.3", "Malformed recipient address", "`RCPT` with a malformed address", "fix the sending program")},
 	{ErrPathLong, own(501, "5.5.4", "Address too long", "more than 128 bytes before the `@`, or more than 254 in all", "fix the sending program")},
 	{ErrRouting, ReplyRelayDenied},
-	{ErrFolded, own(553, "5.1.3", "Address has a ligature, a long s or a Kelvin sign; write plain letters",
-		"`RCPT` with such a letter before the `@`, as in `ſam@y.test`. Postfix would deliver it to `sam`, whose settings would not have applied. Relay clients may use such an address in other domains",
-		"type the address instead of copying it from a document")},
 	{ErrUTF8, own(553, "5.6.7", "Address needs SMTPUTF8", "a UTF-8 address without the `SMTPUTF8` parameter", "fix the sending program")},
 	{ErrParameter, own(555, "5.5.4", "Parameter not recognised", "an unknown parameter, or `REQUIRETLS` when it was not offered", "fix the sending program")},
 	{ErrParamTwice, own(501, "5.5.4", "Parameter given twice", "`MAIL` or `RCPT` with the same parameter twice", "fix the sending program")},
