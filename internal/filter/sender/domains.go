@@ -13,9 +13,9 @@ import (
 // A Domain is one that some mail program may take for the author's.
 type Domain struct {
 	Name string // as from dkim.Domain
-	// InName reports that it stands in a display name that lacks its quotes, as in `visitor@a.test <form@b.test>`.
-	InName bool
-	// IsWords reports that it is in such a name and has blanks, as in `Dinner @ St. Mary <form@b.test>`.
+	// IsAside reports that it stands beside the one address in angle brackets, as in `visitor@a.test <form@b.test>`.
+	IsAside bool
+	// IsWords reports that it is aside, and made of several words, as in `Dinner @ St. Mary <form@b.test>`.
 	IsWords bool
 }
 
@@ -30,13 +30,12 @@ const atom = `[^\x00- .@<>,;:"\\()\[\]]+`
 // they show, so a field is only clear if they are all the same. It stops after more than MostPlain.
 func (f *Field) Domains() (domains []Domain) {
 	for mask := range mime.Masks(f.list) {
-		nameEnd := bytes.IndexByte(mask, '<')
-		nameBegin := bytes.LastIndexAny(mask[:max(nameEnd, 0)], ",;:")
+		isAside := findAside(mask)
 		for _, match := range afterAt.FindAllSubmatchIndex(mask, -1) {
-			at, begin := match[0], match[2]
-			for _, end := range slices.Compact([]int{match[3], match[1]}) {
-				d := Domain{Name: readDomain(f.list[begin:end], mask[begin:end]), InName: nameBegin < at && at < nameEnd}
-				d.IsWords = d.InName && bytes.Contains(mask[at:end], []byte(" "))
+			at, begin, domainEnd := match[0], match[2], match[3]
+			for _, end := range slices.Compact([]int{domainEnd, match[1]}) {
+				d := Domain{Name: readDomain(f.list[begin:end], mask[begin:end]), IsAside: isAside(at)}
+				d.IsWords = d.IsAside && (begin > at+len("@") || end > domainEnd)
 				if strings.Contains(d.Name, ".") && len(domains) <= MostPlain && !slices.Contains(domains, d) {
 					domains = append(domains, d)
 				}
@@ -46,11 +45,23 @@ func (f *Field) Domains() (domains []Domain) {
 	return domains
 }
 
+// findAside returns a test for whether an offset is in the list element with the first address in angle brackets, but
+// outside of these. A group has no such place.
+func findAside(mask []byte) func(at int) bool {
+	opening, closing := bytes.IndexByte(mask, '<'), bytes.LastIndexByte(mask, '>')
+	if opening < 0 || closing < opening || bytes.Contains(mask, []byte(";")) || !bytes.Contains(mask[opening:closing], []byte("@")) {
+		return func(int) bool { return false }
+	}
+	begin := bytes.LastIndexByte(mask[:opening], ',')
+	after, _, _ := bytes.Cut(mask[closing:], []byte(","))
+	return func(at int) bool { return begin < at && at < opening || closing < at && at < closing+len(after) }
+}
+
 // readDomain returns the domain that text is without its blanks and comments, or "".
 func readDomain(text, mask []byte) string {
 	var solid []byte
 	for i, c := range text {
-		if mask[i] != ' ' {
+		if mask[i] != ' ' && c > ' ' {
 			solid = append(solid, c)
 		}
 	}

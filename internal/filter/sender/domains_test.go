@@ -20,9 +20,15 @@ func TestDomains(t *testing.T) {
 		"<kim@=?utf-8?q?y.test?=/>":                 "y.test",
 		`=?utf-8?q?"?= <kim@y.test> " <ann@x.test>`: "x.test y.test",
 		"=?utf-8?q?Kim_=3Ckim=40y.test=3E?=":        "y.test",
-		"Doe, jo@y.test <ann@x.test>":               "name:y.test x.test",
+		"Doe, jo@y.test <ann@x.test>":               "aside:y.test x.test",
 		"Dinner @ St. Mary <ann@x.test>":            "words:st.mary x.test",
 		"kim@y.test, Ann <ann@x.test>":              "y.test x.test",
+		"Ann <ann@x.test> Reply-To: jo@y.test":      "x.test aside:y.test",
+		"jo@y.test: form <ann@x.test>":              "aside:y.test x.test",
+		"kim@y.test: <ann@x.test>;":                 "y.test x.test",
+		"kim@y.test <ann>":                          "y.test",
+		"kim@y(a).test <ann@x.test>":                "aside:y.test x.test",
+		"<@[(]:kim@y.test> ) <ann@x.test>":          "x.test y.test",
 		"kim@[192.0.2.1]":                           "",
 	} {
 		var got []string
@@ -30,8 +36,8 @@ func TestDomains(t *testing.T) {
 			switch {
 			case d.IsWords:
 				d.Name = "words:" + d.Name
-			case d.InName:
-				d.Name = "name:" + d.Name
+			case d.IsAside:
+				d.Name = "aside:" + d.Name
 			}
 			got = append(got, d.Name)
 		}
