@@ -242,9 +242,9 @@ func (e *mailEntities) body() *body { return (*body)(e.entities) }
 
 // Defect passes on a defect, unless the file was only guessed to be mail and the defect suggests
 // that it is not. RuleFrom is never reported: web pages saved as MIME have no author. Nor is RuleLine,
-// as no server changes the lines in a file.
+// as no server changes the lines in a file. A log can have hundreds of lines that look like fields.
 func (e *mailEntities) Defect(p *mime.Part, d mime.Defect) {
-	if d.Rule != mime.RuleFrom && d.Rule != mime.RuleLine && (!e.guessed || d.Class == mime.Exhausted) {
+	if d.Rule != mime.RuleFrom && d.Rule != mime.RuleLine && (!e.guessed || d.Class == mime.Exhausted && d.Rule != mime.RuleLost) {
 		e.entities.Defect(p, d)
 	}
 }

@@ -41,6 +41,7 @@ var (
 		"Content-Disposition~:~ ~attachment~;~ ~filename~*~0~=~x.exe^;~ ~filename~*~1~=~.txt~",
 		"Content-Disposition~:~ ~attachment~;~ ~filename~*~0~=~\"x.\"~;~ ~filename~*~1~*~=~exe^.txt~",
 		"Content-Disposition~:~ ~attachment~;~ ~filename~=~x.~;~ ~filename~*~1~=~exe^.txt~",
+		"Content-Disposition~:~ ~attachment~;~ ~filename*0*=utf-8''~a~;~ ~filename*1*~=~x.exe^;~ ~filename*2~=~.txt~",
 		"Content-Disposition~:~ ~attachment~;~ ~p~=~\"~;~ ~filename~=~x.exe^\"~",
 		"Content-Type~:~ ~application~/~octet-stream~;~ ~name~=~x.exe^.txt~",
 		"Content-Type~:~ ~application~/~octet-stream~;~ ~name~=~\"~=~?utf-8~?q?~x=2Eexe~?=^\"~",
@@ -54,7 +55,7 @@ var (
 	// scraps are the pieces that damage consists of.
 	scraps = []string{
 		" ", "\t", "\r\n ", "\r\n\t", "\r\n \r\n ", "\x00", ".", "(a)", "(>)", "(\")", "(a;b)", "(\\))", "(a(b))", "(", ")", "\"", "\\",
-		";", ",", ":", "=", "*", "'", "@", "/", "<", ">", "[", "]", "=?utf-8?q?(?=", "=?utf-8?q?\"?=", "\u00a0", "\v",
+		";", ",", ":", "=", "*", "'", "@", "/", "<", ">", "[", "]", "=?utf-8?q?(?=", "=?utf-8?q?\"?=", "\u00a0", "\v", "\x1c", "@[(]", "@[\"]",
 	}
 	noFields = []string{"no field", "word", ": x", " ", "\x00", "\x00 x", "..", "Sübject: x", "X-A : b", "From eve", "--", strings.Repeat("X", 1000) + ": y"}
 	// decoys has the harmless value with which a field is repeated.

@@ -142,7 +142,7 @@ type reading struct {
 
 func (r *reading) findHarm() (harm []string) {
 	for _, name := range r.Names {
-		if strings.HasSuffix(name, ".exe") {
+		if strings.HasSuffix(name, ".exe") || strings.HasSuffix(name, ".com") {
 			harm = append(harm, "Python finds "+name)
 		}
 	}
@@ -209,10 +209,11 @@ func TestHonestOdditiesArrive(t *testing.T) {
 		makeLetter(eve, text),
 		makeLetter(eve, "References:"+strings.Repeat(" <0123456789@other.test>", 130)+"\r\n"+text+strings.Repeat("and so on, ", 400)+"\x00\r\n"),
 		makeLetter(eve, "\r\nFrom: the committee, "+strings.Repeat("which met again, ", 80)+"\r\n"),
-		makeLetter(eve, "Content-Type: multipart/mixed; boundary=----=_Part\r\n\r\n------=_Part\r\n"+text+"----------\r\nEve\r\n------=_Part--\r\n"),
+		makeLetter(eve, "Content-Type: multipart/mixed; boundary=----=_Part\r\n\r\n------=_Part\r\n"+text+strings.Repeat("----------\r\nEve\r\n\r\n", 1200)+"------=_Part--\r\n"),
 		attach("Content-Type: text/plain; name=\"scan001.txt\x00\""),
 		attach("Content-Disposition: attachment; filename*0=\"about x.exe\";\r\n filename*1=\".txt\""),
 		attach("Content-Disposition: attachment; filename=report[1].txt"),
+		attach("Content-Disposition: attachment; filename=log.txt\r\n\r\n" + strings.Repeat("From: a@x.test\r\nContent-Type: text/plain\r\n", 1200)),
 		attach("Content-Type: message/rfc822\r\n\r\nFrom: " + strings.Repeat("Long Name ", 110) + "<bo@x.test>\r\n" +
 			"Content-Type: multipart/mixed; boundary=c\r\n\r\n--c\r\n" + text + "--c--"),
 	}
@@ -222,7 +223,7 @@ func TestHonestOdditiesArrive(t *testing.T) {
 			"Content-Disposition: attachment; filename*=utf-8''"+url.PathEscape(name)))
 	}
 	for _, from := range []string{"eve@other.test (Eve Low)", `"kim@y.test" <eve@other.test>`, "Sales: eve@other.test;", "guest@bank.test <eve@other.test>",
-		"Low, Eve <eve@other.test> (was eve@bank.test)", "Dinner @ St. Mary <eve@other.test>", "=?utf-8?q?Eve_(Sales)?= <eve@other.test>"} {
+		"Eve <eve@other.test>\r\n Reply-To: guest@bank.test", "Low, Eve <eve@other.test> (was eve@bank.test)", "Dinner @ St. Mary <eve@other.test>", "=?utf-8?q?Eve_(Sales)?= <eve@other.test>"} {
 		messages = append(messages, makeLetter("From: "+from, text))
 	}
 	s := startJudgedSite(t, nil)
@@ -258,6 +259,11 @@ var acceptedHarm = []struct {
 		name:    "an imitated list",
 		reason:  "Real lists keep their authors in From. Such mail gets 2 points.",
 		message: makeLetter("From: kim@bank.test", "List-Id: <all.other.test>\r\nList-Post: <mailto:all@other.test>\r\n\r\nHello\r\n"),
+	},
+	{
+		name:    "a name that is cut after .com",
+		reason:  "Scripts send such names for good files. A Windows program is still found by its content.",
+		message: makeLetter("From: eve@other.test", "Content-Disposition: attachment; filename*=utf-8''Amazon.com's%20receipt.txt\r\n\r\nHello\r\n"),
 	},
 	{
 		name:    "conversion to 7 bits",

@@ -49,6 +49,9 @@ var charsetAlias = map[string]string{
 	"ansi":     "windows-1252",
 }
 
+// labelSize is the longest label of a charset in a parameter or a page: 100 octets, far more than any has.
+const labelSize = 100
+
 // findCharset returns the charset with a label, or the zero charset if the label is unknown. It
 // looks in the index of WHATWG Encoding (section 4.2), then in the IANA register.
 func findCharset(label string) charset {

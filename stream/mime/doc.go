@@ -24,7 +24,7 @@
 //	in a header   it gathers fields (header.go), interprets them (content.go) and
 //	              opens the next part (part.go). Parameters are parsed by param.go and
 //	              extended.go, or by simple.go if all programs agree. See also
-//	              external.go and from.go
+//	              strict.go, mask.go, external.go and from.go
 //	in a body     it looks for boundary lines (multipart.go) and gives the rest
 //	              (body.go) to a leaf, which decodes it and finds what is inside
 //	              (leaf.go, child.go)

@@ -18,7 +18,6 @@ type section struct {
 // gather adds the parameters in raw, which are one way to split a field. first: it is the
 // first way, so parameters with two values are recorded as a defect.
 func (p *params) gather(raw []rawParam, first bool) {
-	p.most = max(p.most, len(raw))
 	plain, extended := map[string]bool{}, map[string]bool{}
 	sections := map[string][]section{}
 	for _, r := range raw {
@@ -142,6 +141,7 @@ func (p *params) decoded(q *param, c charset, raw []byte) {
 //
 //	in the order of their numbers up to a gap (RFC 2231 section 3)
 //	in the order of their numbers, across gaps
+//	across gaps only if they are extended
 //	with the first, the last, or all of several sections with one number
 //	in the order in which they stand in the field
 func (p *params) continued(q *param, list []section) {
@@ -157,10 +157,13 @@ func (p *params) continued(q *param, list []section) {
 		p.note(Ambiguous, "sections")
 	}
 	if gap == 0 && len(q.values) > 0 { // QUIRK: Python's package email takes a value without a number for the first section
-		p.joined(q, slices.Concat([]section{{value: []byte(q.values[0])}}, first))
+		p.joined(q, keepInTurn(slices.Concat([]section{{value: []byte(q.values[0])}}, sorted)))
 	}
 	p.joined(q, first[:gap])
 	p.joined(q, first)
+	if gap < len(sorted) {
+		p.joined(q, keepInTurn(sorted))
+	}
 	if len(first) < len(sorted) {
 		p.joined(q, sorted)
 		slices.Reverse(sorted)
@@ -168,6 +171,16 @@ func (p *params) continued(q *param, list []section) {
 		p.joined(q, slices.CompactFunc(sorted, sameNumber))
 	}
 	p.joined(q, list)
+}
+
+// keepInTurn returns the sections that are extended, or have the number of their place among those returned.
+func keepInTurn(sorted []section) (kept []section) {
+	for _, s := range sorted {
+		if s.extended || s.number == len(kept) {
+			kept = append(kept, s)
+		}
+	}
+	return kept
 }
 
 // joined adds the value of these sections, joined in this order. It is added twice: with only the

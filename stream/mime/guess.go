@@ -12,12 +12,20 @@ func (r *reader) guess(b []byte) {
 	if kind, _, _ := h.classify(b); kind != lineField {
 		return
 	}
-	if o := r.fork(); o != nil {
+	if o := r.forkGuess(); o != nil {
+		o.headerLine(b, true)
+	}
+}
+
+// forkGuess returns a new reader for which a guessed header begins, or nil if there are too many.
+func (r *reader) forkGuess() *reader {
+	o := r.fork()
+	if o != nil {
 		o.head.clear()
 		o.head.guess = true
 		o.state, o.peek, o.neol = inHeader, false, 0
-		o.headerLine(b, true)
 	}
+	return o
 }
 
 // forkLines returns a new reader for which a CR alone ends a header line. It returns nil if that

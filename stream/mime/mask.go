@@ -8,32 +8,37 @@ import (
 // In a mask, these stand for:
 const (
 	MaskedWord      = "\x01" // each octet of an encoded word
-	maskedQuoted    = "\x02" // each octet between quotes
+	maskedQuoted    = "\x02" // each octet between quotes, or in a domain literal
 	maskedOpenQuote = "\x03" // a quote that does not close
 )
 
 // Masks returns copies of an unfolded structured field in which only its structure is left, at the same offsets.
-// Comments and control characters are blanks. A parenthesis that does not close stays.
+// Comments are blanks, and control characters are like letters. A parenthesis that does not close stays.
 //
-// QUIRK: for Python's package email, nothing in an encoded word begins a comment or ends a quoted string. So a field
-// with such words has a second mask.
+// QUIRK: for Python's package email, nothing in an encoded word or a domain literal begins a comment or a quoted
+// string. So a field that may have one of these has a second mask.
 func Masks(value []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		if yield(newMask(value, false)) && bytes.Contains(value, []byte("=?")) {
+		if yield(newMask(value, false)) && (bytes.Contains(value, []byte("=?")) || bytes.Contains(value, []byte("["))) {
 			yield(newMask(value, true))
 		}
 	}
 }
 
-func newMask(value []byte, words bool) []byte {
+func newMask(value []byte, isSecond bool) []byte {
 	mask := bytes.Clone(value)
 	for i, c := range mask {
-		mask[i] = max(c, ' ')
+		if c == '\t' || c == '\r' || c == '\n' {
+			mask[i] = ' '
+		} else if c < ' ' {
+			mask[i] = '_'
+		}
 	}
-	if words {
+	if isSecond {
 		maskWords(mask)
 	}
-	quotes, comments := true, true // after one that does not close, none is sought, so that the time stays linear
+	var before byte                                    // the last octet that is no blank
+	quotes, comments, literals := true, true, isSecond // after one that does not close, none is sought, so that the time stays linear
 	for i := 0; i < len(mask); i++ {
 		switch c := mask[i]; {
 		case c == '"' && quotes:
@@ -49,6 +54,14 @@ func newMask(value []byte, words bool) []byte {
 			if comments = end >= 0; comments {
 				fill(mask[i:i+end], ' ')
 			}
+		case c == '[' && literals && before == '@':
+			end := bytes.IndexByte(mask[i:], ']')
+			if literals = end >= 0; literals {
+				fill(mask[i+1:i+end], maskedQuoted[0])
+			}
+		}
+		if mask[i] != ' ' {
+			before = mask[i]
 		}
 	}
 	return mask

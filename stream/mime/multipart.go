@@ -183,7 +183,7 @@ func (r *reader) boundary(b []byte) bool {
 		r.take(b, m.exact)
 		return true
 	}
-	r.forkCut(b, t)
+	r.forkCut(t)
 	r.forkWild(b, t)
 	return false
 }
@@ -215,18 +215,15 @@ func (r *reader) forkStrict(b []byte, at int) bool {
 	return false
 }
 
-// forkCut follows the reading in which a multipart has its cut boundary. It begins only at a line that is no
-// boundary line otherwise, as good mail has boundary=----=_Part without quotes.
-func (r *reader) forkCut(b, token []byte) {
-	for at := range r.stack {
-		fr := &r.stack[at]
-		if len(fr.node.cut) == 0 || fr.triedCut || !bytes.HasPrefix(token, fr.node.cut) {
-			continue
-		}
-		fr.triedCut = true
-		if o := r.fork(); o != nil {
-			o.stack[at].decided, o.stack[at].prefix = fr.node.cut, prefixYes
-			o.take(b, match{at: at, bound: fr.node.cut})
+// forkCut follows the reading in which a line that begins with a multipart's cut boundary begins a part. Good mail has
+// boundary=----=_Part without quotes, and lines of dashes in its text. So that reading is only a guess, and only one
+// reader at a time reads such a header.
+func (r *reader) forkCut(token []byte) {
+	isCut := func(fr frame) bool { return len(fr.node.cut) > 0 && bytes.HasPrefix(token, fr.node.cut) }
+	isAfterCut := func(o *reader) bool { return !o.dead && o.state == inHeader && o.head.afterCut }
+	if slices.ContainsFunc(r.stack, isCut) && !slices.ContainsFunc(r.feed.readers, isAfterCut) {
+		if o := r.forkGuess(); o != nil {
+			o.head.afterCut = true
 		}
 	}
 }

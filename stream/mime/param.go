@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
@@ -13,7 +14,6 @@ type params struct {
 	value   string // the media type or disposition as written, without comments
 	list    []*param
 	defects []Defect
-	most    int     // parameters in one way to split the field
 	strict  *params // see parseStrictly
 }
 
@@ -27,19 +27,25 @@ type param struct {
 
 // get returns the values of a parameter, or nil if the field does not have it. name is in lower
 // case.
-func (p *params) get(name string) []string {
+func (p *params) get(name string) (values []string) {
 	for _, q := range p.list {
-		if q.name == name {
-			return q.values
+		if strings.TrimFunc(q.name, isSpace) == name {
+			values = append(values, q.values...)
 		}
 	}
-	return nil
+	return values
 }
+
+// isSpace reports whether some programs remove r around names and boundaries.
+// QUIRK: Python does so with all white space of Unicode, and with some control characters.
+func isSpace(r rune) bool { return r <= ' ' || unicode.IsSpace(r) }
 
 // names returns the possible file names in a field. Values that are not UTF-8 are left out, as
 // their decoded form is another value.
 func (p *params) names() (list []string) {
-	for _, v := range slices.Concat(p.get("filename"), p.get("name"), p.strict.get("filename"), p.strict.get("name")) {
+	// Scripts send "Amazon.com's receipt.pdf" without escaping it. A program of that name is still found by its content.
+	cut := slices.DeleteFunc(slices.Concat(p.strict.get("filename"), p.strict.get("name")), func(v string) bool { return endsIn(v, []string{".com"}) })
+	for _, v := range slices.Concat(p.get("filename"), p.get("name"), cut) {
 		if v != "" && utf8.ValidString(v) && !slices.Contains(list, v) {
 			list = append(list, v)
 		}
@@ -66,15 +72,16 @@ func parseParams(value []byte, limit int) *params {
 	s.scan()
 	p.value = strings.Trim(s.token.String(), ","+paramBlanks)
 	p.gather(s.raw, true)
-	p.strict = parseStrictly(value, s.raw, limit)
 	if s.met {
 		p.note(Low, "comment")
 		blind := paramScanner{b: value, limit: limit, note: func(Class, string) {}}
 		blind.scan()
 		p.gather(blind.raw, false)
 	}
-	p.gather(afterSeparators(value, limit), false)
-	if max(p.most, p.strict.most) == limit {
+	separated := afterSeparators(value, limit)
+	p.gather(separated, false)
+	var isWhole bool
+	if p.strict, isWhole = parseStrictly(value, s.raw, limit); !isWhole || len(separated) == limit {
 		p.defects = append(p.defects, Defect{RuleLost, Exhausted, "too many parameters"})
 	}
 	return p
@@ -104,7 +111,7 @@ func afterSeparators(value []byte, limit int) (list []rawParam) {
 		if n <= 0 || value[n] != '=' {
 			continue
 		}
-		name := bytes.Join(bytes.Fields(value[:n]), nil) // blanks may stand before "=" or "*"
+		name := bytes.Join(bytes.FieldsFunc(value[:n], isSpace), nil) // blanks may stand before "=" or "*"
 		if base, _, _ := bytes.Cut(name, []byte{'*'}); !isName(base, "boundary") && !isName(base, "name") && !isName(base, "filename") {
 			continue
 		}

@@ -48,6 +48,12 @@ func TestNamesThatOthersRead(t *testing.T) {
 		" filename=x.exe*.txt":                                           true,
 		" filename*=utf-8''(a) x%2Eexe'.txt":                             true,
 		" =?utf-8?q?(?=; (a) filename=x.exe(\\)).txt":                    true,
+		" filename*1*=x.exe; filename*2=.txt":                            true,
+		" filename*0\x1c=x.exe":                                          true,
+		" filename\u00a0*0=x.exe; filename*1=.txt":                       true,
+		" filename*0*=a; filename*1*=x.exe; filename*2=.txt":             true,
+		" filename\x1c=x.; filename*1=exe].txt":                          true,
+		" filename=\"=?" + strings.Repeat("a", 200) + "?q?x=2Eexe?=\"":   true,
 		" filename*0=x.exe; filename*1=.txt":                             false,
 		" filename*0=\"x.exe\";\n\tfilename*1=\".txt\"":                  false,
 		" filename*0*=utf-8''x.exe; filename*1*=%2Etxt (a comment)":      false,
@@ -76,6 +82,7 @@ func TestFieldsThatCannotBeJudged(t *testing.T) {
 		{"many names", numbered("Content-Name: a%d.txt\n", readingsKept) + "Content-Name: x.exe", RuleLost},
 		{"many boundaries", numbered(multipart+"%d\n", readingsKept) + multipart, RuleLost},
 		{"many parameters", "Content-Disposition: a" + strings.Repeat(";\n name=a", DefaultParams) + "; filename=x.exe", RuleLost},
+		{"a colon far along a line", "Content-Name" + strings.Repeat(" ", 3000) + ": x.exe", RuleLost},
 		{"many long lines", strings.Repeat("Content-Name: a"+long+"\n", 300) + "A: b", RuleLost},
 
 		{"another long field", "References:" + long + "\x00", ""},
@@ -85,6 +92,7 @@ func TestFieldsThatCannotBeJudged(t *testing.T) {
 		{"a From of many short lines", "From: a@x.test" + strings.Repeat("\n (a)", 500), ""},
 		{"a From behind many fields", strings.Repeat("A: b\n", 3000) + "From: a@x.test", ""},
 		{"an attached message's From", attached + "From: a@x.test" + long + "\n" + multipart, ""},
+		{"text like a multipart", "\n" + multipart + long, ""},
 		{"text like a From", "\nFrom: the committee" + long, ""},
 	} {
 		got := ""
@@ -102,10 +110,11 @@ func TestFieldsThatCannotBeJudged(t *testing.T) {
 // Dovecot and Python end a boundary that lacks its quotes at the first octet that needs them.
 func TestCutBoundary(t *testing.T) {
 	const header = "Content-Type: multipart/mixed; boundary=in=side\n\n--in=side\n\nx\n"
-	if s := readCuts(t, []byte(crlf(header+"--in\nContent-Name: x.exe\n\nx\n--in=side--\n"))); !s.hasName("x.exe") {
+	if s := readCuts(t, []byte(crlf(header+"--in\n\ntext\n--inx\nno field\nContent-Name: x.exe\n\nx\n--in=side--\n"))); !s.hasName("x.exe") {
 		t.Errorf("the file is not found: %q", s.events)
 	}
-	if s := readCuts(t, []byte(crlf(header+"--in=side\n\nx\n--in=side--\n"))); len(s.defects) > 0 || len(s.parts) != 4 {
+	rules := strings.Repeat("--in------\nSubject: text\n", 20) + strings.Repeat("--in------\n\n", 2000)
+	if s := read(new(Parser), []byte(crlf(header+rules+"--in=side\n\nx\n--in=side--\n--in------\nfooter\n"))); len(s.defects) > 0 || len(s.parts) != 5 {
 		t.Errorf("good mail has %d parts; %s", len(s.parts), s.rules())
 	}
 }

@@ -43,7 +43,6 @@ type frame struct {
 	strict   bool   // after an LF without CR there is no boundary line
 	passed   uint32 // undecided: the boundaries that were ruled out, as bits by index in bounds
 	tried    bool   // undecided: a boundary that is not in the header was tried in another reading
-	triedCut bool   // the node's cut boundary was tried in another reading
 }
 
 // A phase is a place in a multipart.

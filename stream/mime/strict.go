@@ -9,10 +9,10 @@ import (
 
 // parseStrictly returns the parameters of an unfolded field as programs have them that keep to the grammar: a
 // malformed parameter is dropped, and a value ends at the first octet that needs quotes. It returns none if they
-// are the same as usual.
+// are the same as usual. isWhole is false if the limit is reached.
 // QUIRK: Python's package email does both, and Dovecot the latter.
-func parseStrictly(value []byte, usual []rawParam, limit int) *params {
-	p := &params{}
+func parseStrictly(value []byte, usual []rawParam, limit int) (p *params, isWhole bool) {
+	p, isWhole = &params{}, true
 	for mask := range Masks(value) {
 		if at := bytes.IndexAny(mask, "("+maskedOpenQuote); at >= 0 {
 			mask = mask[:at] // it does not close
@@ -27,11 +27,12 @@ func parseStrictly(value []byte, usual []rawParam, limit int) *params {
 				raw = append(raw, r)
 			}
 		}
+		isWhole = isWhole && len(raw) < limit
 		if !slices.EqualFunc(raw, usual, rawParam.equals) {
 			p.gather(raw, false)
 		}
 	}
-	return p
+	return p, isWhole
 }
 
 func (a rawParam) equals(b rawParam) bool {
@@ -41,7 +42,7 @@ func (a rawParam) equals(b rawParam) bool {
 var (
 	semicolon    = byteset.Of(";")
 	quote        = byteset.Of(`"`)
-	notAttribute = byteset.Of(specials + "*' ") // RFC 2231 section 7; percent signs are decoded later
+	notAttribute = byteset.Of(specials + "*' " + MaskedWord) // RFC 2231 section 7; percent signs are decoded later
 	notMark      = byteset.Where(func(c byte) bool { return c != '*' && (c < '0' || c > '9') })
 	notBlank     = byteset.Where(func(c byte) bool { return c != ' ' })
 )
@@ -79,7 +80,8 @@ func (s *strictScanner) word() []byte {
 
 // param reads what follows a semicolon.
 func (s *strictScanner) param() (_ rawParam, ok bool) {
-	name, marks := bytes.TrimSpace(s.word()), s.upTo(notMark)
+	name := bytes.TrimFunc(s.word(), isControl)
+	marks := string(s.upTo(notMark))
 	if !s.skip('=') {
 		return rawParam{}, false
 	}
@@ -89,9 +91,10 @@ func (s *strictScanner) param() (_ rawParam, ok bool) {
 		if !s.skip('\'') {
 			return rawParam{}, false
 		}
-		if text = s.word(); len(text) > 0 && (string(marks) == "*" || string(marks) == "*0*") {
+		if text = s.word(); len(text) > 0 && (marks == "*" || marks == "*0*") {
 			text = bytes.Join([][]byte{charset, language, text}, []byte("'"))
 		}
 	}
-	return rawParam{slices.Concat(name, marks), [][]byte{text}}, len(text) > 0
+	lacksCharset := marks == "*0*" && bytes.IndexByte(text, '\'') < 0
+	return rawParam{slices.Concat(name, []byte(marks)), [][]byte{text}}, len(text) > 0 && !lacksCharset
 }

@@ -87,14 +87,10 @@ func findWord(b []byte, ends bool) (at, n int, w word) {
 	}
 }
 
-// labelSize is the longest charset label of an encoded word, with its language and blanks: 100
-// octets, although RFC 2047 section 2 allows only 75 for the whole word.
-const labelSize = 100
-
 // parseWord returns the length of the encoded word at the start of b, or 0 if there is none,
 // and the word itself. b begins with "=?"; ends is as in findWord.
 func parseWord(b []byte, ends bool) (n int, w word) {
-	label, _, ok := bytes.Cut(b[2:min(len(b), 2+labelSize)], []byte("?"))
+	label, _, ok := bytes.Cut(b[2:], []byte("?"))
 	if !ok {
 		return 0, w
 	}
