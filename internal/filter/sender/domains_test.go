@@ -17,7 +17,7 @@ func TestDomains(t *testing.T) {
 		"<kim@y\v.test>":                            "y.test",
 		`kim@y.test"a"b`:                            "y.test",
 		`"Kim <kim@y.test> <ann@x.test>`:            "y.test x.test",
-		"<kim@=?utf-8?q?y.test?=/>":                 "y.test",
+		"<kim@=?utf-8?q?y.test?=/>":                 "? y.test",
 		`=?utf-8?q?"?= <kim@y.test> " <ann@x.test>`: "x.test y.test",
 		"=?utf-8?q?Kim_=3Ckim=40y.test=3E?=":        "y.test",
 		"Doe, jo@y.test <ann@x.test>":               "aside:y.test x.test",
@@ -28,12 +28,19 @@ func TestDomains(t *testing.T) {
 		"kim@y.test: <ann@x.test>;":                 "y.test x.test",
 		"kim@y.test <ann>":                          "y.test",
 		"kim@y(a).test <ann@x.test>":                "aside:y.test x.test",
-		"<@[(]:kim@y.test> ) <ann@x.test>":          "x.test y.test",
-		"kim@[192.0.2.1]":                           "",
+		"<@[(]:kim@y.test> ) <ann@x.test>":          "? x.test y.test",
+		"<kim@=?utf-8?q?y.test?==?utf-8?q?x?=>":     "y.testx y.test",
+		"<'kim@y.test'> <ann@x.test>":               "y.test x.test",
+		`<kim@"y.test"> <ann@x.test>`:               "y.test x.test",
+		"<kim@y.test\u200e> <ann@x.test>":           "y.test x.test",
+		"<kim@y.test\u3164> <ann@x.test>":           "? x.test",
+		"kim@[192.0.2.1]":                           "?",
 	} {
 		var got []string
 		for _, d := range ReadFrom([][]byte{[]byte(value)}).Fields[0].Domains() {
 			switch {
+			case d.Name == "":
+				d.Name = "?"
 			case d.IsWords:
 				d.Name = "words:" + d.Name
 			case d.IsAside:
