@@ -262,6 +262,7 @@ func (f *feed) merge() {
 	for i := 0; i < len(f.readers); i++ {
 		for j := i + 1; j < len(f.readers); j++ {
 			if a, b := f.readers[i], f.readers[j]; !b.dead && a.same(b) {
+				a.afterCut = a.afterCut && b.afterCut // or b's reading would end with a's
 				b.die()
 			}
 		}

@@ -7,7 +7,7 @@ import (
 
 // In a mask, these stand for:
 const (
-	MaskedWord      = "\x01" // each octet of an encoded word
+	MaskedWord      = "\x01" // each octet of an encoded word but the first
 	maskedQuoted    = "\x02" // each octet between quotes, or in a domain literal
 	maskedOpenQuote = "\x03" // a quote that does not close
 )
@@ -37,8 +37,9 @@ func newMask(value []byte, isSecond bool) []byte {
 	if isSecond {
 		maskWords(mask)
 	}
-	var before byte                                    // the last octet that is no blank
-	quotes, comments, literals := true, true, isSecond // after one that does not close, none is sought, so that the time stays linear
+	// After one that does not close, no other is sought, so that the time stays linear.
+	quotes, comments, literals := true, true, isSecond
+	var before byte // the last octet that is no blank
 	for i := 0; i < len(mask); i++ {
 		switch c := mask[i]; {
 		case c == '"' && quotes:
@@ -70,7 +71,7 @@ func newMask(value []byte, isSecond bool) []byte {
 func maskWords(mask []byte) {
 	rest := mask[:bytes.LastIndex(mask, []byte("?="))+len("?=")]
 	for at, n, _ := findWord(rest, true); n > 0; at, n, _ = findWord(rest, true) {
-		fill(rest[at:at+n], MaskedWord[0])
+		fill(rest[at+len("="):at+n], MaskedWord[0])
 		rest = rest[at+n:]
 	}
 }

@@ -183,7 +183,9 @@ func (r *reader) boundary(b []byte) bool {
 		r.take(b, m.exact)
 		return true
 	}
-	r.forkCut(t)
+	if r.forkCut(t) {
+		return true
+	}
 	r.forkWild(b, t)
 	return false
 }
@@ -216,17 +218,27 @@ func (r *reader) forkStrict(b []byte, at int) bool {
 }
 
 // forkCut follows the reading in which a line that begins with a multipart's cut boundary begins a part. Good mail has
-// boundary=----=_Part without quotes, and lines of dashes in its text. So that reading is only a guess, and only one
-// reader at a time reads such a header.
-func (r *reader) forkCut(token []byte) {
-	isCut := func(fr frame) bool { return len(fr.node.cut) > 0 && bytes.HasPrefix(token, fr.node.cut) }
-	isAfterCut := func(o *reader) bool { return !o.dead && o.state == inHeader && o.head.afterCut }
-	if slices.ContainsFunc(r.stack, isCut) && !slices.ContainsFunc(r.feed.readers, isAfterCut) {
-		if o := r.forkGuess(); o != nil {
-			o.head.afterCut = true
-		}
+// boundary=----=_Part without quotes, and lines of dashes in its text. So that reading is only a guess, and ends at the
+// next such line. forkCut reports whether r has ended so.
+func (r *reader) forkCut(token []byte) (ended bool) {
+	if !slices.ContainsFunc(r.stack, func(fr frame) bool { return len(fr.node.cut) > 0 && bytes.HasPrefix(token, fr.node.cut) }) {
+		return false
 	}
+	if r.afterCut {
+		r.die()
+		return true
+	}
+	if slices.ContainsFunc(r.feed.readers, func(o *reader) bool { return !o.dead && o.isInCutHeader() }) {
+		return false // that reader gets the fields that follow, too
+	}
+	if o := r.forkGuess(); o != nil {
+		o.afterCut = true
+	}
+	return false
 }
+
+// isInCutHeader reports whether r reads a header that forkCut has guessed.
+func (r *reader) isInCutHeader() bool { return r.afterCut && r.state == inHeader && r.head.guess }
 
 // wildSize is the longest boundary that is accepted without being in the header: 250 octets, far
 // longer than mail programs make them.

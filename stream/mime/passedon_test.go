@@ -113,6 +113,13 @@ func TestCutBoundary(t *testing.T) {
 	if s := readCuts(t, []byte(crlf(header+"--in\n\ntext\n--inx\nno field\nContent-Name: x.exe\n\nx\n--in=side--\n"))); !s.hasName("x.exe") {
 		t.Errorf("the file is not found: %q", s.events)
 	}
+	if s := read(new(Parser), []byte(crlf(strings.ReplaceAll(header, "in=", "in\u00a0=")+"--in\nContent-Name: x.exe\n\nx\n"))); !s.hasName("x.exe") {
+		t.Errorf("the file is not found if the cut boundary ends in white space: %q", s.events)
+	}
+	pasted := strings.Repeat("--in Original Message\nContent-Type: text/plain\n\ntext\n", 20)
+	if s := readCuts(t, []byte(crlf(header+pasted+"--in=side--\n"))); len(s.defects) > 0 {
+		t.Errorf("pasted messages: %s", s.rules())
+	}
 	rules := strings.Repeat("--in------\nSubject: text\n", 20) + strings.Repeat("--in------\n\n", 2000)
 	if s := read(new(Parser), []byte(crlf(header+rules+"--in=side\n\nx\n--in=side--\n--in------\nfooter\n"))); len(s.defects) > 0 || len(s.parts) != 5 {
 		t.Errorf("good mail has %d parts; %s", len(s.parts), s.rules())

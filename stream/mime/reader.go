@@ -22,6 +22,8 @@ type reader struct {
 	peek  bool    // inBody: only empty lines so far; if a field follows, this may be a header
 	eol   [2]byte // the last line end, which may belong to a boundary line; neol is its length
 	neol  int
+
+	afterCut bool // it comes from forkCut
 }
 
 type state uint8
@@ -137,7 +139,7 @@ func (r *reader) fork() *reader {
 	o := p.readers.get()
 	o.init(f)
 	o.view = p.views
-	o.state, o.eol, o.neol = r.state, r.eol, r.neol
+	o.state, o.eol, o.neol, o.afterCut = r.state, r.eol, r.neol, r.afterCut
 	o.stack = append(o.stack, r.stack...)
 	for i := range o.stack {
 		o.stack[i].node.refs++

@@ -42,7 +42,7 @@ func (a rawParam) equals(b rawParam) bool {
 var (
 	semicolon    = byteset.Of(";")
 	quote        = byteset.Of(`"`)
-	notAttribute = byteset.Of(specials + "*' " + MaskedWord) // RFC 2231 section 7; percent signs are decoded later
+	notAttribute = byteset.Of(specials + "*' ") // RFC 2231 section 7; percent signs are decoded later
 	notMark      = byteset.Where(func(c byte) bool { return c != '*' && (c < '0' || c > '9') })
 	notBlank     = byteset.Where(func(c byte) bool { return c != ' ' })
 )
