@@ -15,17 +15,18 @@ const (
 // Masks returns copies of an unfolded structured field in which only its structure is left, at the same offsets.
 // Comments are blanks, and control characters are like letters. A parenthesis that does not close stays.
 //
-// QUIRK: for Python's package email, nothing in an encoded word or a domain literal begins a comment or a quoted
-// string. So a field that may have one of these has a second mask.
-func Masks(value []byte) iter.Seq[[]byte] {
+// QUIRK: for Python's package email, nothing in an encoded word begins a comment or a quoted string, nor in a domain
+// literal if the field has addresses. So a field that may have one of these has a second mask.
+func Masks(value []byte, hasAddresses bool) iter.Seq[[]byte] {
+	words, literals := bytes.Contains(value, []byte("=?")), hasAddresses && bytes.Contains(value, []byte("["))
 	return func(yield func([]byte) bool) {
-		if yield(newMask(value, false)) && (bytes.Contains(value, []byte("=?")) || bytes.Contains(value, []byte("["))) {
-			yield(newMask(value, true))
+		if yield(newMask(value, false, false)) && (words || literals) {
+			yield(newMask(value, words, literals))
 		}
 	}
 }
 
-func newMask(value []byte, isSecond bool) []byte {
+func newMask(value []byte, words, literals bool) []byte {
 	mask := bytes.Clone(value)
 	for i, c := range mask {
 		if c == '\t' || c == '\r' || c == '\n' {
@@ -34,11 +35,11 @@ func newMask(value []byte, isSecond bool) []byte {
 			mask[i] = '_'
 		}
 	}
-	if isSecond {
+	if words {
 		maskWords(mask)
 	}
 	// After one that does not close, no other is sought, so that the time stays linear.
-	quotes, comments, literals := true, true, isSecond
+	quotes, comments := true, true
 	var before byte // the last octet that is no blank
 	for i := 0; i < len(mask); i++ {
 		switch c := mask[i]; {

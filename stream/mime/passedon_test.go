@@ -54,6 +54,7 @@ func TestNamesThatOthersRead(t *testing.T) {
 		" filename*0*=a; filename*1*=x.exe; filename*2=.txt":             true,
 		" filename\x1c=x.; filename*1=exe].txt":                          true,
 		" filename=\"=?" + strings.Repeat("a", 200) + "?q?x=2Eexe?=\"":   true,
+		" filename*0=x.exe=?utf-8?q?\"?=@[\"]; filename*1=.txt":          true,
 		" filename*0=x.exe; filename*1=.txt":                             false,
 		" filename*0=\"x.exe\";\n\tfilename*1=\".txt\"":                  false,
 		" filename*0*=utf-8''x.exe; filename*1*=%2Etxt (a comment)":      false,

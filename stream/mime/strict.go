@@ -13,7 +13,7 @@ import (
 // QUIRK: Python's package email does both, and Dovecot the latter.
 func parseStrictly(value []byte, usual []rawParam, limit int) (p *params, isWhole bool) {
 	p, isWhole = &params{}, true
-	for mask := range Masks(value) {
+	for mask := range Masks(value, false) {
 		if at := bytes.IndexAny(mask, "("+maskedOpenQuote); at >= 0 {
 			mask = mask[:at] // it does not close
 		}

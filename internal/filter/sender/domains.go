@@ -37,7 +37,7 @@ func (f *Field) Domains() (domains []Domain) {
 			domains = append(domains, d)
 		}
 	}
-	for mask := range mime.Masks(f.list) {
+	for mask := range mime.Masks(f.list, true) {
 		isAside := findAside(mask)
 		for _, match := range afterAt.FindAllSubmatchIndex(mask, -1) {
 			at, begin, end, wordsEnd := match[0], match[2], match[3], match[1]
