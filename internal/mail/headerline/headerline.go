@@ -26,7 +26,9 @@ func IsField(p []byte) bool {
 // IsChanged reports whether servers change a field: it has a long line, or a NUL in a line that does not begin with one.
 // A line that does ends the header.
 func IsChanged(field []byte) bool {
-	for line := range bytes.Lines(field) {
+	for len(field) > 0 {
+		var line []byte
+		line, field, _ = bytes.Cut(field, []byte("\n"))
 		if isLong(line, Longest) || bytes.IndexByte(line, 0) > 0 {
 			return true
 		}
