@@ -31,8 +31,8 @@ var (
 // foreignNames are flags and settings of other programs, and of modules, that the manual names.
 var foreignNames = strings.Fields(`
 	force_actions --atomic --force-conflicts --max-children --no-hooks --reuse-key --rollback-on-failure --timeout
-	dns_sd_configs milter_headers reject_sender_login_mismatch relay_clientcerts remove_headers rules.name
-	sieve_pipe_bin_dir smtp_rcpt_timeout smtp_tls_policy_maps soft_bounce vsz_limit whitelist_from_rcvd
+	dns_sd_configs lmtp_line_length_limit milter_headers reject_sender_login_mismatch relay_clientcerts remove_headers rules.name
+	sieve_pipe_bin_dir smtp_line_length_limit smtp_rcpt_timeout smtp_tls_policy_maps soft_bounce vsz_limit whitelist_from_rcvd
 `)
 
 // readCode returns a page's blocks of code and its spans in backticks, each command on one line.
