@@ -29,7 +29,7 @@ func TestOtherReadingsOfFrom(t *testing.T) {
 	}
 	for value, want := range map[string]string{
 		"guest@z.test <form@x.test>": "x.test", "Doe, guest@z.test <form@x.test>": "x.test", "Dinner @ St. Mary <bo@x.test>": "x.test",
-		`"kim@y.test" <bo@x.test>`: "x.test", "Sales: bo@x.test;": "x.test", "<kim@y.test\u3164> <bo@x.test>": "", "info@y.test <news@mail.y.test>": "mail.y.test",
+		`"kim@y.test" <bo@x.test>`: "x.test", "Sales: bo@x.test;": "x.test", "<kim@y.test!> <bo@x.test>": "", "info@y.test <news@mail.y.test>": "mail.y.test",
 	} {
 		if a := read(value); a.only() != want {
 			t.Errorf("%q: %+v, want %q", value, a, want)
