@@ -17,6 +17,8 @@ import (
 // tokens. A seam is where something harmless becomes harmful if the rest is lost, as in x.exe^.txt.
 const joint, seam = "~", "^"
 
+var unmarker = strings.NewReplacer(joint, "", seam, "")
+
 var (
 	plainAuthors  = []string{"From~:~ Eve Low ~<~eve~@~other.test~>~"}
 	forgedAuthors = []string{
@@ -85,7 +87,7 @@ func (d damager) makeMessage() string {
 	case 4:
 		content = d.wrap(d.hideInText())
 	}
-	return makeLetter(strings.NewReplacer(joint, "", seam, "").Replace(author), content)
+	return makeLetter(unmarker.Replace(author), content)
 }
 
 // makeLetter returns a message with this From. content begins with the fields that describe it.
@@ -133,7 +135,7 @@ func (d damager) damage(template string) string {
 	if d.IntN(4) == 0 {
 		template = d.stretch(template)
 	}
-	field := strings.NewReplacer(joint, "", seam, "").Replace(template)
+	field := unmarker.Replace(template)
 	switch d.IntN(12) {
 	case 0:
 		return d.pick(".", "..", ". ") + field
@@ -174,7 +176,7 @@ func (d damager) stretch(template string) string {
 	foldAt := d.findPlace(template)
 	lineAt := strings.LastIndexByte(template[:foldAt], '\n') + 1
 	padAt := lineAt + max(0, strings.LastIndex(template[lineAt:foldAt], " "))
-	before := strings.NewReplacer(joint, "", seam, "").Replace(template[lineAt:foldAt])
+	before := unmarker.Replace(template[lineAt:foldAt])
 	size := max(2, 998+997*d.IntN(3)-len(before))
 	return template[:padAt] + d.pick(strings.Repeat(" ", size), "("+strings.Repeat("a", size-2)+")") + template[padAt:]
 }

@@ -134,10 +134,8 @@ func (s *judgedSite) readInbox() map[int][]string {
 type reading struct {
 	File                     string
 	Names, Contents, Authors []string
-	Findings                 []struct{ Rule, Detail string }
-	Auth                     struct {
-		DMARC struct{ Domain, Result string }
-	}
+	Findings                 []struct{ Rule string }
+	Auth                     struct{ DMARC struct{ Domain string } }
 }
 
 func (r *reading) findHarm() (harm []string) {

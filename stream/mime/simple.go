@@ -70,7 +70,7 @@ func isOf(b []byte, set *[256]bool, more string) bool {
 // meaning for some programs. simpleOctets are the same for text in quotes.
 var tokenOctets, simpleOctets = func() (token, simple [256]bool) {
 	for c := '!'; c <= '~'; c++ {
-		token[c] = !strings.ContainsRune("()<>@,;:\\\"/[]?=%'", c)
+		token[c] = !strings.ContainsRune(specials+"%'", c)
 		simple[c] = !strings.ContainsRune("\\\"%'();", c)
 	}
 	return token, simple

@@ -30,10 +30,10 @@ func newFrom(field *sender.Field, long bool) from {
 	if long {
 		f.addresses = append(f.addresses, "")
 	}
+	if field.Encoded {
+		return f
+	}
 	for _, m := range field.Boxes[:min(len(field.Boxes), sender.MostPlain)] {
-		if field.Encoded {
-			continue
-		}
 		box := policy.Mailbox{Local: strings.Trim(string(m.Local), `"`), Domain: string(m.Domain)}
 		f.boxes, f.addresses = append(f.boxes, m), append(f.addresses, string(box.AppendTo(nil)))
 		if d := dkim.Domain(box.Domain); d != "" {
