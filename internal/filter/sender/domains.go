@@ -57,7 +57,7 @@ func (f *Field) Domains() (domains []Domain) {
 	return domains
 }
 
-var addressEnd = byteset.Of("@<>,;")
+var addressEnd = byteset.Of("@>")
 
 // findAside returns a test for whether an offset is in the list element with the first address in angle brackets, but
 // outside of these. A group has no such place.

@@ -34,6 +34,7 @@ func TestDomains(t *testing.T) {
 		`<kim@"y.test"> <ann@x.test>`:               "y.test x.test",
 		"<kim@y.test\u200e> <ann@x.test>":           "y.test x.test",
 		"<kim@y.test!> <ann@x.test>":                "? x.test",
+		"<kim@,y.test> <ann@x.test>":                "y.test x.test",
 		"kim@[192.0.2.1]":                           "?",
 	} {
 		var got []string
