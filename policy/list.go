@@ -39,10 +39,12 @@ const (
 //
 // A sender part is compared with the reverse-path, with the Author, and with his mailing list:
 //
-//	entry                     reverse-path          Author      Author.List
-//	block                     always                always      always
-//	allow, with networks      always                always      always
-//	allow, without networks   unless it is Forged   if Proven   unless Unvouched
+//	entry                     reverse-path      Author      Author.List
+//	block                     always            always      always
+//	allow, with networks      always            always      always
+//	allow, without networks   unless in doubt   if Proven   unless Unvouched
+//
+// The reverse-path is in doubt if the Author is Forged, or if it fails SPF and is not in the Author's domain.
 //
 // # Which entry decides
 //

@@ -72,6 +72,32 @@ func TestListsMatchFrom(t *testing.T) {
 	}
 }
 
+func TestPathThatFailsSPF(t *testing.T) {
+	for _, c := range []struct {
+		allow, path, from, spf, signer string
+		want                           Listing
+	}{
+		{"bank.test", "news@bank.test", "win@pest.test", "fail", "", Unlisted},
+		{"news@bank.test", "news@bank.test", "win@pest.test", "softfail", "pest.test", Unlisted},
+		{"bank.test", "news@bank.test", "news@bank.test win@pest.test", "fail", "", Unlisted},
+		{"bank.test", "news@bank.test", "", "fail", "", Unlisted},
+		{"bank.test", "news@Bank.test", "bo@mail.bank.test", "fail", "", Allowed},
+		{"bank.test", "news@Bank.test", "offers@brand.test", "fail", "mail.bank.test", Allowed},
+		{"bank.test", "news@bank.test", "guest@home.test", "none", "", Allowed},
+		{"bank.test 192.0.2.7", "news@bank.test", "", "fail", "", Allowed},
+		{"<>", "", "daemon@home.test", "fail", "", Allowed}, // that result is for the greeting
+	} {
+		o := originOf(c.path, c.from, Unproven)
+		o.Author.PathFails = FailsSPF(o.Sender, c.spf, "pass", c.signer)
+		if got, _ := listed([]lists{{allow: listOf(t, c.allow)}}, o); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
+		if entry := o.AllowEntry(func(string) bool { return false }); entry != "" && c.want == Unlisted {
+			t.Errorf("%+v: the entry %s is advised", c, entry)
+		}
+	}
+}
+
 // textPeople all have the same lists, as texts.
 type textPeople struct{ allow, block []string }
 

@@ -15,7 +15,7 @@ func (o Origin) AllowEntry(shared func(domain string) bool) string {
 		return string(author.AppendAddress(nil))
 	case !o.Author.List.IsNull() && !o.Author.Unvouched:
 		return string(o.Author.List.AppendAddress(nil))
-	case o.Author.Proof == Forged:
+	case o.doubtsPath():
 		return ""
 	}
 	return entryOfPath(path, author, shared)
@@ -68,12 +68,12 @@ func isLasting(author Mailbox, shared func(domain string) bool) bool {
 }
 
 // sameOwner reports whether two addresses are in one registered domain.
-func sameOwner(a, b Mailbox) bool {
-	ofKey := func(m Mailbox) string {
-		key, at := m.appendKey(nil)
-		return dnsname.Domain(string(key[at:]))
-	}
-	return ofKey(a) == ofKey(b)
+func sameOwner(a, b Mailbox) bool { return ownerOf(a) == ownerOf(b) }
+
+// ownerOf returns the registered domain of an address.
+func ownerOf(m Mailbox) string {
+	key, at := m.appendKey(nil)
+	return dnsname.Domain(string(key[at:]))
 }
 
 // isToken reports whether the local part of a reverse-path was probably made for one message: it

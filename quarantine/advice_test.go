@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"sluice/internal/ui/remedy"
+	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/settings"
+	"sluice/tracking"
 )
 
 type advisedWorld struct {
@@ -43,6 +45,20 @@ func TestAllowIsOfferedOnlyIfPolicyHeedsIt(t *testing.T) {
 		d := New(Config{Site: advisedWorld{w, p}, Records: w.book})
 		if got := d.AllowEntry(h); got != c.want || got == "" && d.whyUnlisted(&h, Options{Allow: true}) != sayOverruled {
 			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+// What the history and the vault remember of a sender must lead to the same answer as its message had.
+func TestAllowIsNotOfferedForAPathThatFailsSPF(t *testing.T) {
+	d := newVaulted(t).start()
+	for spf, want := range map[string]string{"none": "scanner@club.test", "fail": ""} {
+		o := tracking.Outcome{From: "scanner@club.test", Auth: tracking.Auth{SPF: spf}}
+		atSender := Held{Rcpt: ann, Sender: o.From, author: authorOf(&o)}
+		card := vault.Card{Mailbox: ann, Envelope: vault.Envelope{From: o.From, To: ann}, PathFails: spf == "fail"}
+		inVault, _ := d.stored(vault.Entry{Shelf: vault.Held, Card: card})
+		if got, stored := d.AllowEntry(atSender), d.AllowEntry(inVault); got != want || stored != want {
+			t.Errorf("SPF %s: %q at the sender, and %q in the vault", spf, got, stored)
 		}
 	}
 }

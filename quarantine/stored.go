@@ -46,7 +46,7 @@ func (d *Desk) stored(e vault.Entry) (h Held, ok bool) {
 	}
 	h.author.Address, _ = policy.ParseMailbox(cmp.Or(c.Author, c.From)) // an error means that there is none
 	h.author.List, _ = policy.ParseMailbox(c.List)
-	h.author.Proof, h.author.Unvouched = proofs[c.Proof], c.Unvouched
+	h.author.Proof, h.author.Unvouched, h.author.PathFails = proofs[c.Proof], c.Unvouched, c.PathFails
 	switch {
 	case e.Shelf == vault.Held:
 		h.Reason = shown(c.Reason, reasonSize)

@@ -11,7 +11,7 @@ import (
 )
 
 // A witnessing module stands for authentication and a DNS list. The reverse-path says what it finds:
-// its local part has the words "spf", "listed", "doubtful", "proven" and "forged".
+// its local part has the words "spf", "failing", "signed", "listed", "doubtful", "proven" and "forged".
 type witnessing struct{}
 
 func (witnessing) Name() string { return "witness" }
@@ -19,6 +19,9 @@ func (witnessing) Name() string { return "witness" }
 func (witnessing) CheckSender(_ context.Context, _ *filter.Session, e *filter.Envelope, ch *filter.Channel) {
 	if strings.Contains(e.From.Local(), "spf") {
 		filter.Identities.Publish(ch, filter.Identity{Method: "spf", Result: "pass", Domain: e.From.Domain(), Authenticates: true})
+	}
+	if strings.Contains(e.From.Local(), "failing") {
+		filter.Identities.Publish(ch, filter.Identity{Method: "spf", Result: "softfail", Domain: e.From.Domain()})
 	}
 	for word, score := range map[string]float64{"listed": 15, "doubtful": 7} {
 		if strings.Contains(e.From.Local(), word) {
@@ -40,6 +43,9 @@ func (s *witnessingScanner) Finish(context.Context) error {
 	found := sender.Sender{Forged: strings.Contains(s.words, "forged")}
 	if strings.Contains(s.words, "proven") {
 		found = sender.Sender{Author: "news@shop.test", Name: "shop.test", Proof: "dkim"}
+	}
+	if strings.Contains(s.words, "signed") {
+		filter.Identities.Publish(s.channel, filter.Identity{Method: "dkim", Result: "pass", Domain: "mail.bank.test", Authenticates: true})
 	}
 	sender.Found.Publish(s.channel, found)
 	s.channel.Publish(policy.Finding{Rule: "witness.good", Score: -0.5})
@@ -99,6 +105,10 @@ func TestListsMatchFromAtEachStage(t *testing.T) {
 		{"listed-proven@service.test", "news@shop.test", "rcpt", "rcpt"},
 		{"doubtful@bank.test", "bo@bank.test", "inbox", "inbox"},
 		{"doubtful-forged@bank.test", "bo@bank.test", "tagged", "4 tagged"},
+		{"failing-listed-doubtful@bank.test", "Your Bank <win@pest.test>", "5", "5"},
+		{"failing-doubtful@bank.test", "root", "tagged", "4 tagged"},
+		{"failing-doubtful@bank.test", "bo@news.bank.test", "inbox", "inbox"},
+		{"failing-listed-doubtful-signed@bank.test", "offers@brand.test", "inbox", "inbox"},
 	} {
 		header := "DKIM-Signature: d=shop.test\r\nFrom: " + c.from + "\r\nSubject: x\r\nMessage-ID: <1@x.test>\r\n\r\n"
 		for content, want := range map[string]string{header + "Hello\r\n": c.small, header + strings.Repeat("0123456789\r\n", 20000): c.large} {

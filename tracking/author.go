@@ -56,6 +56,7 @@ func (o *Outcome) takeAuthor() {
 // Origin returns what lists were compared with. Its addresses mean nothing if IsHashed.
 func (o *Outcome) Origin() policy.Origin {
 	author := policy.Author{Address: mailboxOf(o.Author), Proof: o.Proof, List: mailboxOf(o.List), Unvouched: o.Unvouched}
+	author.PathFails = policy.FailsSPF(mailboxOf(o.From), o.Auth.SPF, o.Auth.DKIM, o.Auth.DKIMDomain)
 	return policy.Origin{Sender: mailboxOf(o.From), Peer: o.Peer, Author: author}
 }
 

@@ -55,9 +55,10 @@ type Card struct {
 	Subject   string `json:"subject,omitempty"`    // decoded
 	MessageID string `json:"message_id,omitempty"` // the field Message-ID
 
-	// List and Unvouched are those of policy.Author.
+	// List, Unvouched and PathFails are those of policy.Author.
 	List      string `json:"list,omitempty"`
 	Unvouched bool   `json:"unvouched,omitempty"`
+	PathFails bool   `json:"path_fails,omitempty"`
 
 	Rule     string    `json:"rule,omitempty"`    // the rule that decided
 	Reason   string    `json:"reason,omitempty"`  // why it is held, in a sentence

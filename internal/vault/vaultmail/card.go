@@ -75,7 +75,7 @@ func cardOf(p *stream.Parcel, counted bool) vault.Card {
 	}
 	from, subject, author := p.Label()
 	c.Name, c.From = fieldtext.SplitFrom(from)
-	c.Subject, c.Proof = subject, proofs[author.Proof]
+	c.Subject, c.Proof, c.PathFails = subject, proofs[author.Proof], author.PathFails
 	if !author.Address.IsNull() {
 		c.Author = string(author.Address.AppendAddress(nil))
 	}

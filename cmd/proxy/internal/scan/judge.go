@@ -120,7 +120,7 @@ func (s *Scanner) judge(c *scanClass, content []byte) scanOutcome {
 		findings = append(findings, about[i]...)
 	}
 	var from policy.Origin
-	from.Author, from.Coauthors = stream.AuthorOf(run, content)
+	from.Author, from.Coauthors = stream.AuthorOf(run, s.From, content)
 	if putOff {
 		before = s.decide(c, policy.AtRCPT, from, early, nil)
 	}
