@@ -206,3 +206,17 @@ func TestFileExceptionIsOfferedOnlyIfItIsEnough(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEntryIsAdvisedForASendersOwnReportedText(t *testing.T) {
+	for rules, helps := range map[string]bool{"fuzzy.reported": true, "fuzzy.reported fuzzy.similar": false} {
+		s := newJudgingSite(t)
+		id, _ := s.judge(incoming{path: "bill@power.test", author: "bill@power.test", peer: "198.51.100.24", proof: policy.Proven, rules: strings.Fields(rules)})
+		var story struct{ Remedies []mail.Remedy }
+		if err := json.Unmarshal(s.w.as("operator", "").send("GET", "/mail/"+id, "").Body.Bytes(), &story); err != nil {
+			t.Fatal(err)
+		}
+		if len(story.Remedies) > 0 != helps {
+			t.Errorf("%s: %+v", rules, story.Remedies)
+		}
+	}
+}

@@ -256,3 +256,35 @@ func TestLearning(t *testing.T) {
 		t.Errorf("%d sketches are kept for nothing", n)
 	}
 }
+
+// An allow entry lifts the tag for a sender's own text, unless it might match a reverse-path that the sender has made up.
+func TestReportedTextOfAnAllowedSender(t *testing.T) {
+	c := newChain(t)
+	c.module.Refuses = func(fingerprint.ID, string) bool { return true }
+	c.module.Objects = func(fingerprint.ID, string, string) bool { return true }
+	for _, m := range []struct {
+		owner, from, path string
+		want              policy.Class
+	}{
+		{"shop.test", "news@shop.test", "bounce@mail.shop.test", policy.Sender},
+		{"shop.test", "news@shop.test", "news@bank.test", policy.Plain},
+		{"eve@gmail.com", "eve@gmail.com", "eve@gmail.com", policy.Sender},
+		{"eve@gmail.com", "eve@gmail.com", "friend@gmail.com", policy.Plain},
+		{"shop.test", "news@copier.test", "news@copier.test", policy.Plain},
+	} {
+		c.report(plain(text), fingerprint.Refuse, fingerprint.Facts{Owner: new(fingerprint.Seed).Owner(m.owner)})
+		c.sender.domain = policy.DomainOf(m.from)
+		path, _ := wire.ParsePath(m.path)
+		visit := c.Visit()
+		visit.Connect(t.Context(), filter.Session{})
+		run := visit.Begin(t.Context(), filter.Envelope{From: path, Size: -1})
+		run.Open([]filter.Recipient{{To: wire.PathOf("ann", "y.test")}})
+		run.Write([]byte("From: " + m.from + "\r\n\r\n" + text + "\r\n"))
+		run.Finish(t.Context())
+		if got := run.AboutRecipients()[0]; len(got) != 1 || got[0].Rule != ruleReported || got[0].Class != m.want {
+			t.Errorf("%+v: %+v", m, got)
+		}
+		run.Close()
+		visit.Close()
+	}
+}
