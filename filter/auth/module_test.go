@@ -204,6 +204,31 @@ func TestOwnDomain(t *testing.T) {
 	}
 }
 
+// Mail in the recipient's own name waits while its DMARC record is unknown, but not for a dead SPF record.
+func TestOwnDomainUnchecked(t *testing.T) {
+	z := world()
+	z.records["silent.test TXT"] = z.records["plain.test TXT"]
+	for _, c := range []struct {
+		name, client, sender, from, to string
+		want                           bool
+	}{
+		{"a stranger", stranger, "nowhere.test", "a@silent.test", "silent.test", true},
+		{"another domain's server", bank, "list.test", "a@mail.silent.test", "silent.test", true},
+		{"beside a second author", stranger, "nowhere.test", "x@plain.test, a@silent.test", "silent.test", true},
+		{"its own server", bank, "silent.test", "a@silent.test", "silent.test", false},
+		{"an exempt network", relay, "silent.test", "a@silent.test", "silent.test", false},
+		{"to somebody else", stranger, "nowhere.test", "a@silent.test", "plain.test", false},
+		{"only SPF has no answer", stranger, "slow.test", "a@slow.test", "slow.test", false},
+	} {
+		m := message("From: "+c.from+"\r\n\r\nHello\r\n", wire.PathOf("bob", c.to))
+		m.Session.Peer, m.Envelope.From = netip.MustParseAddrPort(c.client+":25"), wire.PathOf("ann", c.sender)
+		rules := filtertest.Rules(filtertest.Run(t, Module{Resolver: z, Exempt: town().Exempt}, m).Findings)
+		if slices.Contains(rules, ruleOwnUnsure) != c.want {
+			t.Errorf("%s: %v", c.name, rules)
+		}
+	}
+}
+
 // Without a DMARC policy, a forger's own domain must not clear mail in the recipient's name.
 func TestOwnDomainByOther(t *testing.T) {
 	for _, c := range []struct {

@@ -98,6 +98,9 @@ func (t *tree) policy() *published {
 	return suffix
 }
 
+// isUnknown reports whether the domain may have a policy, although the DNS has shown none.
+func (t tree) isUnknown() bool { return t.unsure && t.policy() == nil }
+
 // isMissing reports whether a domain does not exist: the answer is NXDOMAIN (RFC 8020). It asks for three
 // types, as other resolvers than ours return the same error for a name without records of one type.
 func (m Module) isMissing(ctx context.Context, domain string) bool {

@@ -220,7 +220,7 @@ func TestFailingDNSSendsNoKnownSendersMailToTheModel(t *testing.T) {
 	released.VouchForSender(h.pod, "", "firm1.test")
 	h.dns.Set(t, ". SERVFAIL")
 	h.want(firmLetter{firm: 1, subject: "Known"}, "inbox", 0)
-	h.want(firmLetter{firm: 0, subject: "Our own domain", from: "news@school.test"}, "inbox", 0)
+	h.want(firmLetter{firm: 0, subject: "Our own domain", from: "news@school.test"}, "4xx", 0)
 	h.want(firmLetter{firm: 2, subject: "A stranger"}, "tagged", 1)
 }
 
