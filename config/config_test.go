@@ -336,3 +336,20 @@ func TestActionsInConfig(t *testing.T) {
 		}
 	}
 }
+
+func TestExamplesAreKeptWhereThereAreStores(t *testing.T) {
+	for _, c := range []struct {
+		text string
+		want bool
+	}{{smallFile, false}, {largeFile, true}, {largeFile + "learned: {keep: false}\n", false}} {
+		if got := loadText(t, c.text).Learned.Keep; got != c.want {
+			t.Errorf("learned.keep is %t for\n%s", got, c.text)
+		}
+	}
+}
+
+func TestForgeriesAndEarlyDigestsNeedNoKey(t *testing.T) {
+	if l := loadText(t, smallFile); l.AuthForged != "remove" || !l.EarlyDigests {
+		t.Errorf("authres_forged is %s, and early_digests %t", l.AuthForged, l.EarlyDigests)
+	}
+}

@@ -23,15 +23,16 @@ func loadText(t *testing.T, text string, flags ...string) *File {
 	return mustLoad(t, Source{File: "-", Stdin: strings.NewReader(text), Flags: flags})
 }
 
-// The hashes are those that the last release prints for these files. With others, its pods and new ones would
-// warn of each other.
+// The hashes are those that the last release prints for these files, with the defaults that it had. With others, its
+// pods and new ones would warn of each other.
 func TestHashIsThatOfTheLastRelease(t *testing.T) {
+	defaults := []string{"authres_forged=keep", "learned.keep=false"}
 	for want, text := range map[string]string{"7e4cd599cdf7": smallFile, "2ee02dddbc5a": largeFile} {
-		if got := loadText(t, text).Hash; got != want {
+		if got := loadText(t, text, defaults...).Hash; got != want {
 			t.Errorf("%s, want %s for\n%s", got, want, text)
 		}
 	}
-	if got := loadText(t, largeFile, "cluster.advertise=10.0.0.7").Hash; got != "2ee02dddbc5a" {
+	if got := loadText(t, largeFile, append(defaults, "cluster.advertise=10.0.0.7")...).Hash; got != "2ee02dddbc5a" {
 		t.Errorf("%s with the address that the chart passes", got)
 	}
 }

@@ -93,6 +93,9 @@ func Load(s Source, m *Modules) (*File, Problems) {
 	l.addFolders(tree)
 	l.decode(tree, s, root)
 	l.applyPresets()
+	if !l.isSet("learned.keep") {
+		l.Learned.Keep = len(l.Stores) > 0
+	}
 	l.checkFolders()
 	l.expandDomainFiles()
 	l.check()

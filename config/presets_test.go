@@ -72,7 +72,7 @@ func TestKeyOfAListIsNotDumped(t *testing.T) {
 
 // The hash is the one that version 0.5.0 computes.
 func TestPresetsKeepTheHash(t *testing.T) {
-	if l := loadText(t, smallFile+"dns_lists: [{preset: uribl}, {preset: surbl}]\n"); l.Hash != "db928f557215" {
+	if l := loadText(t, smallFile+"dns_lists: [{preset: uribl}, {preset: surbl}]\n", "authres_forged=keep"); l.Hash != "db928f557215" {
 		t.Errorf("the hash is %s", l.Hash)
 	}
 }

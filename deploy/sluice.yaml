@@ -58,8 +58,7 @@ thresholds: {tag: 5, quarantine: 10, reject: 15}
 greylist: doubt                      # from 4 points on, mail of new senders has to be sent again: docs/checks.md#greylisting
 quarantine: aside                    # or sender: mail stays in its sender's queue until a person releases it
 digest: {at: ["08:00"], zone: Europe/Berlin}   # people get a list of their quarantined mail: docs/quarantine.md
-early_digests: true                  # and within the hour if it waits with its sender, who may give up after 8 hours
-subject_mark: "[spam]"               # the only setting here that changes a message
+subject_mark: "[spam]"               # tagged mail gets this before its subject
 ambiguity: scan                      # content that mail clients read in different ways: scan every reading
 over_limit: reject                   # content larger than the limits for unpacking
 unscannable: closed                  # content that not enough engines could scan does not pass

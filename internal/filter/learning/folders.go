@@ -388,7 +388,7 @@ func (n *Lesson) makeKnown(ctx context.Context, misfiled []*example) (int, error
 func (n *Lesson) keep(ctx context.Context) {
 	l, s := n.learner, &n.summary
 	if len(l.config.Stores.Stores()) == 0 {
-		s.Unkept = "The examples last only while some pod runs. With a store and learned.keep they outlive a restart."
+		s.Unkept = "The examples last only while some pod runs. With a store they outlive a restart, unless learned.keep is false."
 		return
 	}
 	l.restore(ctx)

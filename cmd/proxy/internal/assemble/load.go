@@ -168,12 +168,8 @@ func (l *Loaded) checkLearning() {
 	} else if l.Reports.Keep > 0 && len(l.Stores) == 0 {
 		l.Errorf("reports.keep", "there are no stores to keep fingerprints in; name one under stores")
 	}
-	switch {
-	case !l.Learned.Keep:
-	case len(l.Stores) == 0:
+	if l.Learned.Keep && len(l.Stores) == 0 {
 		l.Errorf("learned.keep", "there are no stores to keep examples in; name one under stores")
-	case !l.LearnsOnline():
-		l.Warnf("learned.keep", "nothing is kept, as learned.model or learned.online turns learning off")
 	}
 }
 

@@ -85,7 +85,7 @@ func isKind(k learning.Kind) bool {
 	return k == learning.Good || k == learning.Spam || k == learning.Sent
 }
 
-// Finish leaves out what is misfiled, puts the rest into force on all pods, and saves it if learned.keep is set. It
+// Finish leaves out what is misfiled, puts the rest into force on all pods, and saves it if learned.keep is on. It
 // takes some seconds; a little over two minutes if a store hangs. After an error nothing has changed. Call it once.
 func (l *Lesson) Finish(ctx context.Context) (LessonSummary, error) {
 	s, err := l.lesson.Finish(ctx)
