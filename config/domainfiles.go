@@ -84,7 +84,7 @@ func (d domainReader) readDomains(name, path string) (found []string) {
 		return nil
 	}, name, path)
 	if isEmpty && !d.Faulty(path) {
-		d.Errorf(path, "%s has no domain; if an export has failed, mail for its domains would bounce", name)
+		d.Errorf(path, "%s has no domain; if an export has failed, mail for its domains would not arrive", name)
 	}
 	return found
 }

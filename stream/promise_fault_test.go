@@ -290,7 +290,7 @@ func TestI5PolicyIsAskedAgain(t *testing.T) {
 		},
 		"no recipient": func(c *smtptest.Client) {
 			c.Send("MAIL FROM:<a@x.test>", "RCPT TO:<b@other.test>", "DATA")
-			c.Want("250 *", "550 *", "503 *")
+			c.Want("250 *", "451 4.7.1 *", "451 4.5.1 *")
 			c.Send("RSET")
 			c.Want("250 *")
 		},
@@ -363,7 +363,7 @@ func TestI6NothingIsWritten(t *testing.T) {
 			c.Send("MAIL FROM:<" + smtptest.CanarySender + ">")
 			c.Want("250 *")
 			c.Send("RCPT TO:<"+smtptest.CanaryRecipient+">", "RCPT TO:<canary@elsewhere.test>", "RCPT TO:<canary", "CANARY word")
-			c.Want("*", "550 *", "501 *", "502 *")
+			c.Want("*", "451 *", "501 *", "502 *")
 			if c.Do("DATA")[0] == '3' {
 				c.Write(smtptest.Stuff(message) + ".\r\n")
 				c.Reply()

@@ -327,11 +327,20 @@ func (tx *transaction) recordHold(r *Record) {
 	}
 }
 
+// RuleNoRoute is the rule that the log names for a recipient without a route. Most are strangers' attempts to relay, so
+// their deferrals are no sign of an outage.
+const RuleNoRoute = "smtp.relay"
+
+// LacksRoute reports whether one of the record's recipients was refused by RuleNoRoute.
+func (r *Record) LacksRoute(to *RecordRecipient) bool {
+	return to.Rule == RuleNoRoute || to.Verdict == "" && r.Rule == RuleNoRoute
+}
+
 // reasonOf returns the rule that the log names for a refusal without a finding, or "".
 func reasonOf(r wire.Reply) string {
 	switch {
 	case r == wire.ReplyRelayDenied, r == wire.ReplyRelayDeniedSoft:
-		return "smtp.relay"
+		return RuleNoRoute
 	case r == wire.ReplyNoMailbox, r == wire.ReplyNoMailboxSoft:
 		return ruleUnlisted
 	case r == wire.ReplyNoClient:

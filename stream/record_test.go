@@ -100,7 +100,7 @@ func TestRecordOfEarlyRefusals(t *testing.T) {
 	s := startSluice(t, nil, func(c *config) { c.Setup.Limits.MaxMessage = 100_000 })
 	for i, c := range []struct{ commands, want, stage, rule string }{
 		{"MAIL FROM:<a@x.test> SIZE=100001", "552 5.3.4 *(id=*.1)", "mail", "smtp.size"},
-		{"MAIL FROM:<a@x.test>|RCPT TO:<b@elsewhere.test>", "550 5.7.1 *(id=*.1)", "rcpt", "smtp.relay"},
+		{"MAIL FROM:<a@x.test>|RCPT TO:<b%elsewhere.test@y.test>", "550 5.7.1 *(id=*.1)", "rcpt", "smtp.relay"},
 		{"MAIL FROM:<a@x.test>|RCPT TO:<b@y.test> X=1", "555 5.5.4 *(id=*.1)", "rcpt", "smtp.syntax"},
 	} {
 		sender := s.dial()

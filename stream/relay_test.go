@@ -424,7 +424,7 @@ func TestOutgoingMailLeavesRoom(t *testing.T) {
 	go serve(h.server, &stream.Listener{Listener: l}, make(chan error, 1))
 	incoming := smtptest.Dial(t, l.Addr().String())
 	incoming.Hello()
-	wantReplies(t, "incoming", attemptBy(incoming, "z@z.test", large, "b@y.test", "p@far.test"), "250", "550 5.7.1 Relay denied")
+	wantReplies(t, "incoming", attemptBy(incoming, "z@z.test", large, "b@y.test", "p@far.test"), "250", "451 4.7.1 Relay denied")
 	incoming.Quit()
 
 	for _, c := range accepted {

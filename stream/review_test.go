@@ -211,7 +211,7 @@ func TestRefusedRecipientsHaveAnEnd(t *testing.T) {
 	for range 3 {
 		c.Send(slices.Repeat([]string{"RCPT TO:<b@elsewhere.test>"}, 100)...)
 		for range 100 {
-			c.Want("550 5.7.1 *")
+			c.Want("451 4.7.1 *")
 		}
 	}
 	c.Send("RCPT TO:<b@y.test>")
@@ -280,9 +280,9 @@ func TestRecordNamesWhoRefused(t *testing.T) {
 	s := startSluice(t, up)
 	c := s.dial()
 	c.Send("MAIL FROM:<a@x.test>", "RCPT TO:<b@y.test>", "RCPT TO:<b@elsewhere.test>", "RSET")
-	c.Want("250 *", "550 5.1.1 *", "550 5.7.1 *", "250 *")
+	c.Want("250 *", "550 5.1.1 *", "451 4.7.1 *", "250 *")
 	c.Quit()
-	if r := s.records(1)[0]; r.Verdict != stream.Rejected || r.Reply != "" {
+	if r := s.records(1)[0]; r.Verdict != stream.Deferred || r.Reply != "" {
 		t.Errorf("verdict %s, reply %q", r.Verdict, r.Reply)
 	}
 }

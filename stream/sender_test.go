@@ -58,10 +58,10 @@ func TestRefusedChunkBeginsNothing(t *testing.T) {
 func TestRefusedRecipientLeavesTheGroupOpen(t *testing.T) {
 	smtptest.CheckLeaks(t)
 	s := startSluice(t, startServer(t, nil))
-	for _, bad := range []string{"RCPT TO:<c@elsewhere.test>", "RCPT TO:<broken", "RCPT TO:<c@y.test> X=Y"} {
+	for bad, want := range map[string]string{"RCPT TO:<c@elsewhere.test>": "451 *", "RCPT TO:<broken": "5*", "RCPT TO:<c@y.test> X=Y": "5*"} {
 		c := s.dial()
 		c.Send("MAIL FROM:<a@x.test>", bad, "RCPT TO:<b@y.test>")
-		c.Want("250 *", "5*", "250 *")
+		c.Want("250 *", want, "250 *")
 		c.Quit()
 	}
 }

@@ -38,7 +38,7 @@ func TestIncompleteSettingsRefuseNothing(t *testing.T) {
 		{name: "the same for a large message", content: large, verb: "DATA", reply: "554 5.7.1 No", complete: "554", missing: deferred},
 		{name: "server refuses the message", verb: ".", reply: "552 5.2.2 Full", complete: "552", missing: deferred},
 		{name: "server defers", verb: "RCPT", reply: "450 4.2.0 Later", complete: "450", missing: "450"},
-		{name: "no route", to: "b@z.test", complete: "550", missing: deferred},
+		{name: "no route", to: "b@z.test", complete: "451 4.7.1", missing: deferred},
 		{name: "policy at RCPT", to: "strict@y.test", complete: "550", missing: deferred},
 		{name: "policy at the end", content: "Subject: reject\r\n\r\n", complete: "550", missing: deferred},
 		{name: "discard", content: "Subject: discard\r\n\r\n", complete: "250", missing: deferred},

@@ -54,8 +54,8 @@ var (
 		"the policy rejects the message by this rule ([all rules](rules.md)), or by the score, to which this rule added most. If a file is the reason, its name follows, in ASCII and at most 80 characters long, with what was found in it, such as a virus: `[antivirus.infected] invoice.pdf (Win.Test.EICAR): Refused`. `; see <url>` is added if `refusal_url` or `console.url` is set, `; contact <address>` if `contact` is set. A rule's own `text` replaces `Refused`. The enhanced code is `5.6.0` for content that mail clients read in different ways, with `ambiguity: reject`, and `5.7.20` to `5.7.26` for rules under `auth` (RFC 7372)",
 		"look up the id in [the log](../troubleshooting.md#what-became-of-a-message); `sluice scan` shows more. Allow the sender, or change the rule's action or score")
 	ReplyRelayDenied = own(550, "5.7.1", "Relay denied",
-		"no route is for the recipient's domain, or the part before the last `@` names another host (`ann%other.test@y.test`), to which your server might relay it. Relay clients may use such an address in other domains",
-		"add a route, if the domain is yours")
+		"the part before the last `@` names another host (`ann%other.test@y.test`), to which your server might relay it. Relay clients may use such an address in other domains. They get this reply if no outgoing route is for the recipient's domain",
+		"for a relay client, add a route")
 	ReplyNoMailbox = own(550, "5.1.1", "No such mailbox here",
 		"with `recipients: listed`: the address is not in its tenant's [list of mailboxes](../mailboxes.md)", "add the mailbox to the list, or to the directory")
 	ReplyOtherTenant = own(550, "5.7.1", "The sender's domain belongs to another tenant",
@@ -132,7 +132,7 @@ var (
 	ReplyNoMailboxSoft = own(450, "4.1.1", "No such mailbox here",
 		"with `recipients: listed` and `soft`: the address is not in its tenant's [list of mailboxes](../mailboxes.md)", "add the mailbox to the list, or to the directory")
 	ReplyRelayDeniedSoft = own(451, "4.7.1", "Relay denied, try again later",
-		"no route is for the recipient's domain, and the top level is in shadow mode. With protection on, only loopback and private clients get it, where [Sluice shares port 25 with Postfix](setup.md#port-25-on-loopback). It is logged and counted like `550 5.7.1 Relay denied`",
+		"no route is for the recipient's domain",
 		"the status names [the domains and clients that seem to be yours](../monitoring.md#mail-without-a-route)")
 	ReplyIncomplete = own(451, "4.3.5", "Settings are not complete yet, try again later",
 		"Sluice or the recipient's server would have rejected or discarded the message, but this pod lacks the changes that people have made, such as aliases, servers and allow lists: no store and no other pod has answered since it started. Or it could not read a list, a report or the sender's past that might have prevented the rejection",

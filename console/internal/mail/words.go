@@ -121,9 +121,6 @@ func (s *story) Then() string {
 	if s.Outcome.Verdict == "discarded" {
 		return "Its sender was not told."
 	}
-	if s.Outcome.Rule == "smtp.relay" && s.Outcome.Code/100 == 4 {
-		return "Its sender was told to try again."
-	}
 	return "Its sender was told."
 }
 

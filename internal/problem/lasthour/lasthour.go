@@ -69,7 +69,7 @@ func (c *Counter) countTenant(m *minute, r *stream.Record, tenant string) {
 	counts, isWaiting := problem.Counts{}, false
 	for i := range r.Recipients {
 		to := &r.Recipients[i]
-		if to.Tenant != tenant {
+		if to.Tenant != tenant || r.LacksRoute(to) {
 			continue
 		}
 		envelope := hashEnvelope(r, to)

@@ -36,11 +36,10 @@ func (s *testSite) CheckSPF(_ context.Context, domain string, client netip.Addr)
 	return domain == "y.test" && (client.Is6() || client.String() == "192.0.2.7"), client.Is6()
 }
 
-func newSite(t *testing.T) *testSite { return &testSite{policy: newPolicy(t, false)} }
+func newSite(t *testing.T) *testSite { return &testSite{policy: newPolicy(t)} }
 
-func newPolicy(t *testing.T, isShadow bool, more ...string) *policy.Snapshot {
+func newPolicy(t *testing.T, more ...string) *policy.Snapshot {
 	p, err := policy.New(policy.Settings{
-		Level:  policy.Level{Shadow: isShadow},
 		Routes: []policy.Route{{Domains: append([]string{"y.test"}, more...), Servers: []policy.Server{{Address: "127.0.0.1:9"}}}},
 	})
 	if err != nil {
@@ -49,12 +48,12 @@ func newPolicy(t *testing.T, isShadow bool, more ...string) *policy.Snapshot {
 	return p
 }
 
-func attempt(w *Watch, client, domain string) { w.Record(refusal(client, domain, 550)) }
+func attempt(w *Watch, client, domain string) { w.Record(refusal(client, domain)) }
 
-func refusal(client, domain string, code int) *stream.Record {
+func refusal(client, domain string) *stream.Record {
 	return &stream.Record{
-		Time: time.Now(), Peer: netip.AddrPortFrom(netip.MustParseAddr(client), 1), From: wire.PathOf("root", "localhost"), Verdict: stream.Rejected,
-		Recipients: []stream.RecordRecipient{{To: wire.PathOf("a", domain), Code: code}}, Rule: "smtp.relay",
+		Time: time.Now(), Peer: netip.AddrPortFrom(netip.MustParseAddr(client), 1), From: wire.PathOf("root", "localhost"), Verdict: stream.Deferred,
+		Recipients: []stream.RecordRecipient{{To: wire.PathOf("a", domain), Code: 451}}, Rule: "smtp.relay",
 	}
 }
 
@@ -74,7 +73,7 @@ func listNames(clientIP string, now time.Time, pods ...*Watch) (names []string) 
 		}
 	}
 	for _, p := range problem.Present(problem.Merge(all), now) {
-		_, list, _ := strings.Cut(strings.ReplaceAll(p.What, " (mail bounces)", ""), ": ")
+		_, list, _ := strings.Cut(p.What, ": ")
 		names = append(names, strings.Split(list, ", ")...)
 	}
 	return names
@@ -157,30 +156,6 @@ func TestClientsArePrivateAndEnd(t *testing.T) {
 	}
 }
 
-func TestFateFollowsRepliesAndMode(t *testing.T) {
-	site := newSite(t)
-	w := New(site)
-	for _, c := range []struct {
-		isShadow bool
-		replies  []int  // to the three clients below
-		want     string // "mail bounces" is left out
-	}{
-		{true, []int{451, 451, 451}, "[10.0.0.5 (mail waits) 10.0.0.6 (mail waits) here.test (mail waits)]"},
-		{false, nil, "[10.0.0.5 (mail may bounce now) 10.0.0.6 (mail may bounce now) here.test]"},
-		{false, []int{451, 550}, "[10.0.0.5 (mail waits) 10.0.0.6 here.test]"},
-		{true, nil, "[10.0.0.5 (mail waits) 10.0.0.6 (mail waits) here.test (mail waits)]"},
-	} {
-		site.policy = newPolicy(t, c.isShadow)
-		for i, code := range c.replies {
-			w.Record(refusal([]string{"10.0.0.5", "10.0.0.6", "11.0.0.1"}[i], "here.test", code))
-			lookUpAll(w)
-		}
-		if got := fmt.Sprint(listNames("full", time.Now(), w)); got != c.want {
-			t.Errorf("%+v: %s", c, got)
-		}
-	}
-}
-
 func TestOtherRefusalsNameNobody(t *testing.T) {
 	for name, change := range map[string]func(*stream.Record){
 		"our own mail":   func(r *stream.Record) { r.Direction = policy.OwnMail },
@@ -188,7 +163,7 @@ func TestOtherRefusalsNameNobody(t *testing.T) {
 		"another rule":   func(r *stream.Record) { r.Rule = "smtp.syntax" },
 		"a percent sign": func(r *stream.Record) { r.Recipients[0].To = wire.PathOf("a%far.test", "y.test") },
 	} {
-		w, r := New(newSite(t)), refusal("127.0.0.1", "here.test", 550)
+		w, r := New(newSite(t)), refusal("127.0.0.1", "here.test")
 		change(r)
 		if w.Record(r); len(w.entries)+len(w.queue) > 0 {
 			t.Errorf("%s is noted", name)
@@ -201,7 +176,7 @@ func TestLostRouteIsAWarningForADay(t *testing.T) {
 		site := newSite(t)
 		w := New(site)
 		route := func(domains ...string) {
-			next := newPolicy(t, false, domains...)
+			next := newPolicy(t, domains...)
 			w.Follow(site.policy, next)
 			site.policy = next
 		}

@@ -80,7 +80,7 @@ const (
 
 func fateOf(rec *stream.Record, to *stream.RecordRecipient) fate {
 	switch {
-	case to.Code >= 500, to.Code >= 400 && ruleOf(rec, to) == "smtp.relay": // shadow mode changes only its reply
+	case to.Code >= 500:
 		return refused
 	case to.Code >= 400:
 		return deferred

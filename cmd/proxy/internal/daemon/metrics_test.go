@@ -69,6 +69,16 @@ func TestUserRuleFailureCounted(t *testing.T) {
 	}
 }
 
+// Strangers' attempts to relay must not raise the alert for deferred mail.
+func TestUnroutedMailIsNotCountedAsDeferred(t *testing.T) {
+	rejected := metrics.GetOrCreateCounter(`sluice_messages_total{verdict="rejected",stage="unrouted"}`)
+	before := rejected.Get()
+	new(counts).add(&stream.Record{ID: "S.1", Verdict: stream.Deferred, Stage: "unrouted", Rule: stream.RuleNoRoute})
+	if got := rejected.Get() - before; got != 1 {
+		t.Errorf("counted %d times as rejected", got)
+	}
+}
+
 // However many tenants and user rules there are, verdicts and Sluice's own rules are counted by name.
 func TestTenantsDoNotDisplaceSeries(t *testing.T) {
 	var c counts

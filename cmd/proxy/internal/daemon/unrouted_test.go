@@ -24,14 +24,14 @@ func TestUnroutedMailIsNamedInBothModes(t *testing.T) {
 		})
 	}
 	want("RCPT 451 4.7.1 Relay denied", true)
-	if s := h.status.summarise(t.Context()); s.LastHour.Waiting > 0 || s.Today["deferred"] > 0 || !strings.Contains(fmt.Sprint(s.Problems), "new.test") {
+	if s := h.status.summarise(t.Context()); s.LastHour.Waiting > 0 || s.Today["deferred"] != 1 || !strings.Contains(fmt.Sprint(s.Problems), "new.test") {
 		t.Errorf("%+v, %+v", s, s.LastHour)
 	}
 	h.ops.want(http.StatusOK, `POST /protection {"on":true}`)
-	want("RCPT 550 5.7.1 Relay denied", false)
-	smtptest.Await(t, smtptest.Patience, "the bounce in the status", func() bool { // it is recorded after the reply
-		return strings.Contains(fmt.Sprint(h.status.summarise(t.Context()).Problems), "new.test (mail bounces)")
-	})
+	want("RCPT 451 4.7.1 Relay denied", false)
+	if s := h.status.summarise(t.Context()); !strings.Contains(fmt.Sprint(s.Problems), "new.test") {
+		t.Errorf("with protection on: %+v", s)
+	}
 	h.ops.want(http.StatusOK, `POST /protection {"on":false}`)
 	want("RCPT 451 4.7.1 Relay denied", true)
 	h.rewrite("[all.test]", "[all.test, new.test]")
@@ -39,7 +39,7 @@ func TestUnroutedMailIsNamedInBothModes(t *testing.T) {
 	h.rewrite("[all.test, new.test]", "[all.test]")
 	h.sendFrom(farServer, "in", "x@far.test", "kim@new.test", letterOf("x@far.test"))
 	smtptest.Await(t, smtptest.Patience, "the lost route", func() bool {
-		return strings.Contains(string(h.ops.want(http.StatusOK, "GET /checklist")), "lost their route: new.test (mail waits)")
+		return strings.Contains(string(h.ops.want(http.StatusOK, "GET /checklist")), "lost their route: new.test")
 	})
 }
 
@@ -51,5 +51,17 @@ func TestOwnSPFIsToldFromAProviders(t *testing.T) {
 		if got := fmt.Sprint(h.site.CheckSPF(t.Context(), "all.test", netip.MustParseAddr(client))); got != want {
 			t.Errorf("%s: %s, want %s", client, got, want)
 		}
+	}
+}
+
+func TestUnroutedMailIsDeferredButNoOutage(t *testing.T) {
+	h := startShadowHost(t, "")
+	h.ops.want(http.StatusOK, `POST /protection {"on":true}`)
+	h.sendFrom(farServer, "in", "x@far.test", "kim@new.test", letterOf("x@far.test"))
+	smtptest.Await(t, smtptest.Patience, "a deferral in the history", func() bool {
+		return strings.Contains(string(h.ops.want(http.StatusOK, "GET /mail?to=kim@new.test")), `"verdict":"deferred"`)
+	})
+	if s := h.status.summarise(t.Context()); s.LastHour.Waiting > 0 {
+		t.Errorf("%+v", s.LastHour)
 	}
 }

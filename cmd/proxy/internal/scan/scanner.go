@@ -84,7 +84,7 @@ func (s *Scanner) SortRecipients(typed []string) error {
 			route = routes[0]
 		}
 		if route == nil {
-			return fmt.Errorf("--rcpt: no route takes %q, it would be rejected: 550 5.7.1 Relay denied", typed[i])
+			return fmt.Errorf("--rcpt: no route takes %q, it would be deferred: 451 4.7.1 Relay denied", typed[i])
 		}
 		at := slices.IndexFunc(s.classes, func(c *scanClass) bool { return c.route == route && c.scope == scope && c.domain == box.Domain })
 		if at < 0 || s.Apart {
