@@ -136,7 +136,7 @@ func explainDisk(err error) error {
 	case errors.Is(err, folder.ErrNoRoot):
 		e = Error{Problem: "the folder does not exist", Remedy: "Create it, or mount its disk. " + dropIn}
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		e = Error{Problem: full.Problem, Remedy: "Make room on its disk, or shorten tracking.keep."}
+		e = Error{Problem: full.Problem, Remedy: "Make room on its disk, or shorten tracking.keep.", IsFull: true}
 	case errors.Is(err, syscall.EROFS):
 		e = Error{Problem: "the folder is read-only", Remedy: "Mount its disk for writing. " + dropIn}
 	case errors.Is(err, fs.ErrPermission):

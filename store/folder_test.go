@@ -168,7 +168,7 @@ func TestDiskErrorsAreExplained(t *testing.T) {
 		syscall.EACCES: "the program may not use the folder", syscall.EIO: "the folder cannot be used",
 	} {
 		e, ok := errors.AsType[*Error](explainDisk(&fs.PathError{Op: "write", Path: "/x", Err: errno}))
-		if !ok || e.Problem != want || e.Remedy == "" || !errors.Is(e, errno) {
+		if !ok || e.Problem != want || e.Remedy == "" || !errors.Is(e, errno) || e.IsFull != (want == full.Problem) {
 			t.Errorf("%v: %+v, want %q", errno, e, want)
 		}
 	}

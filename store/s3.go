@@ -214,16 +214,18 @@ var explanations = map[string]Error{
 	"AuthorizationHeaderMalformed": {Problem: "the bucket is in another region", Remedy: "Correct region."},
 	"PermanentRedirect":            {Problem: "the bucket is in another region", Remedy: "Correct region and url."},
 
-	"QuotaExceeded":      full,
-	"XMinioStorageFull":  full,
-	"InsufficientSpace":  full,
+	"QuotaExceeded":                  full,
+	"XMinioStorageFull":              full,
+	"XMinioAdminBucketQuotaExceeded": full,
+	"InsufficientSpace":              full,
+
 	"ServiceUnavailable": busy,
 	"SlowDown":           busy,
 	"InternalError":      busy,
 }
 
 var (
-	full = Error{Problem: "the store is full", Remedy: "Make room there, or raise the quota of the bucket."}
+	full = Error{Problem: "the store is full", Remedy: "Make room there, or raise the quota of the bucket.", IsFull: true}
 	busy = Error{Problem: "the store is overloaded or has a fault", Remedy: "Look at its own log."}
 	gone = Error{Problem: "the store does not answer", Remedy: "Check that it runs, and that this machine reaches its address."}
 )

@@ -42,6 +42,7 @@ var ErrNone = errors.New("there is no such object")
 type Error struct {
 	Problem, Remedy string
 	Err             error // what the server or the network said; nil: nothing
+	IsFull          bool  // it has no room for a write, but should still read and delete
 }
 
 func (e *Error) Error() string { return e.Problem }

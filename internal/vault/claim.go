@@ -29,11 +29,17 @@ const (
 	// longestLag is how long a claim may be missing from the lists: 2 minutes. lagPause bounds the pauses
 	// between those lists: 2 s.
 	longestLag, lagPause = 2 * time.Minute, 2 * time.Second
-	// retrySent is the pause between attempts to write the mark "sent": 5 s.
+	// retrySent is the pause between attempts to write the mark "sent": 5 s, and as much again for each 100
+	// deliveries that are unrecorded.
 	retrySent = 5 * time.Second
+	// maxUnrecorded is the number of unrecorded deliveries at which no more waiting mail is delivered: 1,000.
+	maxUnrecorded = 1000
 )
 
-var errListsLag = fmt.Errorf("%w: their lists do not show what was written 2 minutes ago", ErrTooFew)
+var (
+	errListsLag   = fmt.Errorf("%w: their lists do not show what was written 2 minutes ago", ErrTooFew)
+	errUnrecorded = fmt.Errorf("%w: they have recorded too few of the last deliveries", ErrTooFew)
+)
 
 // claims knows which claims this process has made, so that it is not kept waiting by one that it has withdrawn
 // and a store still shows.
@@ -44,6 +50,10 @@ type claims struct {
 	open map[string]bool
 
 	lagged atomic.Bool // lists took more than a second to show the last one; needs no lock
+
+	// unrecorded has the paths of the waiting entries that this process has delivered, while the stores do not show that.
+	unrecorded      sync.Map
+	unrecordedCount atomic.Int64
 }
 
 func (c *claims) add(n name, now time.Time) (path string) {
@@ -84,6 +94,8 @@ type claim struct {
 	put   *change
 	made  time.Time // by the machine's clock, for deadlines
 	group group     // as it was listed when the claim was won
+	// isRefused is true if full stores have refused its mark, so that other pods may not see it.
+	isRefused bool
 
 	hasEnded func(path string) bool // the result of findEnded before its mark was written
 }
@@ -93,13 +105,18 @@ type claimKey struct{}
 
 // acquire claims an entry. It writes a mark and then lists the entry. Both involve most stores, so of two who do
 // that, at least one sees the other. The one whose mark sorts first leaves it there and looks again.
-func (v *Vault) acquire(ctx context.Context, e Entry) (won *claim, err error) {
+//
+// If mayLackMark is true, the claim can be won although full stores have refused its mark.
+func (v *Vault) acquire(ctx context.Context, e Entry, mayLackMark bool) (won *claim, err error) {
 	n, err := v.ring.Load().parseOpenable(e.ID)
 	if err != nil {
 		return nil, err
 	}
-	if !e.Sent.IsZero() {
+	if _, isDelivered := v.claims.unrecorded.Load(n.path); isDelivered || !e.Sent.IsZero() {
 		return nil, ErrSent
+	}
+	if n.shelf == Waiting && v.claims.unrecordedCount.Load() >= maxUnrecorded {
+		return nil, errUnrecorded
 	}
 	var mine *claim
 	defer func() {
@@ -111,7 +128,9 @@ func (v *Vault) acquire(ctx context.Context, e Entry) (won *claim, err error) {
 		if mine == nil && isFree {
 			mine = &claim{vault: v, path: v.claims.add(n, v.now()), made: time.Now(), hasEnded: v.claims.findEnded()}
 			mine.put = v.startPut(mine.path, nil)
-			if err := mine.put.wait(ctx); err != nil {
+			err := mine.put.wait(ctx)
+			mine.isRefused = mayLackMark && errors.Is(err, ErrFull)
+			if err != nil && !mine.isRefused {
 				return nil, err
 			}
 		}
@@ -171,7 +190,7 @@ func (v *Vault) findRival(ctx context.Context, n name, mine *claim) (group, *mar
 func (v *Vault) awaitClaim(ctx context.Context, n name, mine *claim) (group, error) {
 	for pause := firstPause; ; pause = min(2*pause, lagPause) {
 		switch g, err := v.lookUp(ctx, n); {
-		case err != nil, mine == nil, g.hasMark(markSent, markGone):
+		case err != nil, mine == nil, mine.isRefused, g.hasMark(markSent, markGone):
 			return g, err
 		case slices.ContainsFunc(g.marks, func(m mark) bool { return m.path == mine.path }):
 			v.claims.lagged.Store(pause > time.Second) // the pauses so far add up to about as much
@@ -203,9 +222,12 @@ func (c *claim) bound(ctx context.Context) (context.Context, context.CancelFunc)
 // the entry is marked as sent. It can still be opened, until care removes it from Waiting or it expires. Otherwise
 // the claim is withdrawn, and deliver's error is returned.
 //
+// Only delivery makes room in stores that waiting mail has filled. So an entry with IsAssigned is delivered even if they
+// refuse the claim, and is deleted if they refuse the mark "sent".
+//
 // Without a call of deliver, the error is ErrSent, ErrClaimed, or one of Get and Open.
 func (v *Vault) DeliverOnce(ctx context.Context, e Entry, deliver func(ctx context.Context, message io.Reader) error) error {
-	c, err := v.acquire(ctx, e)
+	c, err := v.acquire(ctx, e, e.IsAssigned)
 	if err != nil {
 		return err
 	}
@@ -232,26 +254,50 @@ func (c *claim) deliver(ctx context.Context, e Entry, deliver func(context.Conte
 }
 
 // recordSent writes the mark "sent", whether the caller still waits or not. If the stores fail, it goes on trying
-// in the background while the claim keeps others away. The claim stays, as a list that has just passed the place
-// of the new mark would show neither.
+// in the background. The claim stays, as a list that has just passed the place of the new mark would show neither.
 func (c *claim) recordSent() {
 	v, g := c.vault, &c.group
 	v.count.delivered[g.shelf].Inc()
 	v.noteEnd(g)
 	path := g.nameMark(markSent, v.now())
-	if v.startPut(path, nil).wait(v.life) == nil {
+	err := v.startPut(path, nil).wait(v.life)
+	if err == nil {
 		v.claims.remove(c.path)
 		return
 	}
+	if g.shelf == Waiting {
+		v.claims.unrecorded.Store(g.path, nil)
+		v.claims.unrecordedCount.Add(1)
+	}
 	v.spawn(func() {
 		defer v.claims.remove(c.path)
-		for time.Since(c.made) < claimTime && pace.Sleep(v.life, retrySent) {
-			if v.startPut(path, nil).wait(v.life) == nil {
-				return
+		if !c.recordLater(path, err) {
+			v.log.Warn("a delivery could not be recorded in the vault, and may be repeated", "entry", g.id())
+		} else if _, was := v.claims.unrecorded.LoadAndDelete(g.path); was {
+			v.claims.unrecordedCount.Add(-1)
+		}
+	})
+}
+
+// recordLater tries again to write the mark "sent", which has failed with err, and reports whether the delivery is
+// recorded in the end. For a release it tries while the claim keeps others away, and for waiting mail until the vault ends.
+func (c *claim) recordLater(mark string, err error) bool {
+	v, isWaiting := c.vault, c.group.shelf == Waiting
+	for err != nil {
+		if isWaiting && errors.Is(err, ErrFull) {
+			deletion := v.startDelete(c.group.path, nil)
+			deletion.waitForAll(v.life)
+			if deletion.isEverywhere() { // without a mark, a single store would bring the entry back
+				return true
 			}
 		}
-		v.log.Warn("a delivery could not be recorded in the vault, and may be repeated", "entry", g.id())
-	})
+		pause := retrySent * time.Duration(1+v.claims.unrecordedCount.Load()/100)
+		if !isWaiting && time.Since(c.made) >= claimTime || !pace.Sleep(v.life, pause) {
+			return false
+		}
+		err = v.startPut(mark, nil).wait(v.life)
+	}
+	return true
 }
 
 // Move moves an entry from Waiting to Held, and returns the new one. change edits its card. The new entry counts
@@ -285,7 +331,7 @@ func (v *Vault) move(ctx context.Context, e Entry, w *Writer, change func(*Card)
 	c, _ := ctx.Value(claimKey{}).(*claim)
 	if c == nil || c.group.id() != e.ID {
 		var err error
-		if c, err = v.acquire(ctx, e); err != nil {
+		if c, err = v.acquire(ctx, e, false); err != nil {
 			return Entry{}, err
 		}
 		defer c.withdraw(ctx)

@@ -158,7 +158,7 @@ func TestFailedDeliveryWithdrawsItsClaim(t *testing.T) {
 func TestClaimOfKilledPodEnds(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		e := w.put(Waiting, ann, "s")
-		must(w.addPod(Settings{}).acquire(w.ctx, e))
+		must(w.addPod(Settings{}).acquire(w.ctx, e, false))
 		w.wantError(w.DeliverOnce(w.ctx, e, discard), ErrClaimed)
 		time.Sleep(claimTime - 10*time.Second)
 		w.want("claimed", must(w.Get(w.ctx, e.ID)).Claimed, true)
@@ -182,7 +182,7 @@ func TestDeliveryIsRecordedWhenStoresReturn(t *testing.T) {
 			}
 			return nil
 		}), nil)
-		w.wantError(w.DeliverOnce(w.ctx, e, discard), ErrTooFew)
+		w.wantError(w.DeliverOnce(w.ctx, e, discard), ErrSent)
 		time.Sleep(10 * time.Minute)
 		for _, s := range w.all {
 			s.Set(nil)

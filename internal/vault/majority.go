@@ -2,6 +2,7 @@ package vault
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -38,16 +39,20 @@ func maskOf(i int) storeMask        { return 1 << i }
 func (m storeMask) has(i int) bool  { return m&maskOf(i) != 0 }
 func (v *Vault) maskAll() storeMask { return maskOf(len(v.stores)) - 1 }
 
-// explainFailures returns ErrTooFew with the reason of each store. It does not wrap the reasons: one may be io.EOF,
-// which the reader of a message must never take for its end.
+// explainFailures returns ErrTooFew or ErrFull with the reason of each store. It does not wrap the reasons: one may be
+// io.EOF, which the reader of a message must never take for its end.
 func (v *Vault) explainFailures(errs []error) error {
 	var each []string
+	kind := ErrTooFew
 	for i, err := range errs {
 		if err != nil {
 			each = append(each, "store "+v.stores[i].Name()+": "+err.Error())
 		}
+		if e, ok := errors.AsType[*store.Error](err); ok && e.IsFull {
+			kind = ErrFull
+		}
 	}
-	return fmt.Errorf("%w: %s", ErrTooFew, strings.Join(each, "; "))
+	return fmt.Errorf("%w: %s", kind, strings.Join(each, "; "))
 }
 
 // A change is a write or a deletion in all stores.
@@ -173,6 +178,13 @@ func (c *change) waitForAll(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// isEverywhere reports whether every store has confirmed the change.
+func (c *change) isEverywhere() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.ok == len(c.errs)
 }
 
 // hasFailed reports whether it is already known that the change does not count.

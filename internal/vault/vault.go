@@ -30,6 +30,8 @@ var (
 	ErrNone = errors.New("the vault has no such message")
 	// ErrTooFew: most stores were needed and have not answered. The text names the others.
 	ErrTooFew = errors.New("too few stores answer")
+	// ErrFull is an ErrTooFew for which a store without room is one of the reasons.
+	ErrFull = fmt.Errorf("%w", ErrTooFew)
 	// ErrKeyMissing: the entry was sealed with a key that is not among Settings.Keys.
 	ErrKeyMissing = errors.New("the key of this message is missing from vault.key")
 	// ErrOtherKey: the entry is a copy that only a key of Settings.SealTo opens.
@@ -86,6 +88,8 @@ type Entry struct {
 	Expires time.Time // zero: never
 	Sent    time.Time // when it was delivered; zero: not yet
 	Claimed bool      // a delivery seems to be under way
+	// IsAssigned is set by the one pod whose share has this waiting entry. See DeliverOnce.
+	IsAssigned bool
 	// Card is zero in entries from Walk, until Load has read it.
 	Card Card
 

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrFull is returned for a write beyond the store's room.
-var ErrFull = &store.Error{Problem: "the store is full", Remedy: "It is in memory: a restart empties it."}
+var ErrFull = &store.Error{Problem: "the store is full", Remedy: "It is in memory: a restart empties it.", IsFull: true}
 
 // A Store is a store.Store with all optional methods.
 type Store struct {

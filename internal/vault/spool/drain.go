@@ -272,6 +272,7 @@ func (p *pass) attempt(ctx context.Context, listed vault.Entry) bool {
 	var reply wire.Reply
 	if !plan.up.IsZero() { // even after its time: all pods may have been down, and not the server
 		p.formers.Delete(e.ID)
+		e.IsAssigned = isOurs(p.ready, e.Box)
 		if reply, err = p.Drain(ctx, e); errors.Is(err, vaultmail.ErrOtherTenant) {
 			p.formers.Store(e.ID, nil)
 			plan.route, plan.tells = nil, false // it stays held without an end

@@ -27,7 +27,9 @@ func (s *Spool) fail(ctx context.Context, e vault.Entry, p *plan, f failure) err
 		c.Rule, c.Reason, c.NeverExpires = f.rule, f.describe(p), true
 		c.ByRule = c.ByRule || f.rule == RuleRefused // perhaps for a virus
 	})
-	if err != nil {
+	if errors.Is(err, vault.ErrFull) {
+		return errDeferred // the entry pauses, so that later mail for its mailbox is delivered and makes room
+	} else if err != nil {
 		return err
 	}
 	failed[f.rule].Inc()

@@ -12,4 +12,5 @@ const helpAfter = 5 * time.Minute
 
 // isOurs reports whether a mailbox is the share of this pod, the first of those that are ready. Shares only keep pods
 // out of each other's way. The claims see to it that mail is delivered once, even if pods count different ones.
+// Only while full stores refuse claims does that depend on the shares.
 func isOurs(ready shard.Pods, box string) bool { return ready.Rank(ready[0], box, shard.SHA256) == 0 }
