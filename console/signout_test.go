@@ -14,7 +14,7 @@ import (
 	"sluice/settings"
 )
 
-// A signOutSite has the sign-outs of a book. Its mailboxes tom@ and gone@ were removed from the list.
+// A signOutSite has the sign-outs of a book. Its mailboxes help@ and boss@ were removed from the list.
 type signOutSite struct {
 	wholeSite
 	backend.SignOuts
@@ -22,7 +22,9 @@ type signOutSite struct {
 
 func (s signOutSite) TenureOf(owner string) tenure.Tenure {
 	t := s.wholeSite.TenureOf(owner)
-	t.IsRemoved = owner == "tom@school.test" || owner == "gone@school.test"
+	if owner == "help@school.test" || owner == "boss@top.test" {
+		t.IsRemoved, t.Left = true, 1
+	}
 	return t
 }
 
@@ -122,12 +124,20 @@ func TestWhoMaySignOutWhom(t *testing.T) {
 	w.as("operator", "").signOut(400, "school.test")
 }
 
-func TestRemovedMailboxSignsOnOnlyIfItGetsMail(t *testing.T) {
+func TestRemovedMailboxSignsInOnlyAsAnOperator(t *testing.T) {
+	const leaver, operator = "help@school.test", "boss@top.test" // their servers still take their mail
 	w := newSignOutWorld(t)
-	w.signOn("tom@school.test", "school")
-	v, gone := w.stranger(), "gone@school.test"
-	if r := v.get(w.approve(v, "/login", gone, "school", oidctest.Claims{"email": gone})); r.Code != 403 {
+	w.Operators = func() []string { return []string{operator} }
+	v := w.stranger()
+	if r := v.get(w.approve(v, "/login", leaver, "school", oidctest.Claims{"email": leaver})); r.Code != 403 {
 		t.Errorf("a leaver's sign-on: %d", r.Code)
+	}
+	w.signOn(operator, "")
+	for address, want := range map[string]bool{leaver: false, operator: true, ann: true} {
+		w.stranger().press("/login", "address", address, "by", "mail")
+		if got := w.mailed(address) != ""; got != want {
+			t.Errorf("%s gets a link: %v", address, got)
+		}
 	}
 }
 

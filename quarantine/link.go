@@ -196,6 +196,8 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 	if err == nil && d.Vault != nil && !l.OfSure && found.whole() && !slices.ContainsFunc(found.held, isLinked) && !slices.ContainsFunc(found.hidden, isLinked) {
 		found, err = d.look(ctx, d.withVault(ctx, t.mailbox, since, time.Time{})) // it may be dated later: see correctDate
 	}
+	plan := d.Site.Plan(t.mailbox)
+	found.held, found.hidden = slices.DeleteFunc(found.held, plan.hides), slices.DeleteFunc(found.hidden, plan.hides)
 	for _, h := range found.held {
 		switch {
 		case h.key() == t.key:
@@ -209,7 +211,7 @@ func (d *Desk) Open(ctx context.Context, text string) (l Link, ok bool, err erro
 	}
 	l.Others = slices.DeleteFunc(l.Others, func(h Held) bool { return h.ID == l.Held.ID }) // the digest may have listed both entries
 	d.warnOfReports(ctx, forPage, l.Others)
-	if place := l.chooseOthers(&t, d.Site.Plan(t.mailbox)); l.Sure > 0 {
+	if place := l.chooseOthers(&t, plan); l.Sure > 0 {
 		l.SurePath = d.pathToSure(t, place)
 	}
 	l.decided = append(l.decided, slices.DeleteFunc(found.hidden, func(h Held) bool { return !t.lists(&h) })...)

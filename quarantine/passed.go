@@ -70,7 +70,7 @@ func (r *round) addPassed(ctx context.Context, all []*digest) {
 				}
 			}
 		}}, found)
-		g.held = append(g.held, slices.DeleteFunc(found.held, func(h Held) bool { return h.State != Waiting })...)
+		g.held = append(g.held, slices.DeleteFunc(found.held, func(h Held) bool { return h.State != Waiting || g.plan.hides(h) })...)
 		slices.SortFunc(g.held, func(a, b Held) int { return a.position().compare(b.position()) })
 	})
 }

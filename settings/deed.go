@@ -353,6 +353,7 @@ func (p people) TenureOf(tenant, owner string) (t tenure.Tenure) {
 		m := parseMailbox(owner)
 		mailbox, _ := p.lists.MailboxOf(tenant, m)
 		t.IsFurther = t.IsFurther || mailbox != m
+		t.Left = p.findRemoval(tenant, m)
 	}
 	if number > 0 || t.Number > 0 || disputed {
 		t.Mark = fmt.Sprint(number, t.Number, disputed)
@@ -362,6 +363,29 @@ func (p people) TenureOf(tenant, owner string) (t tenure.Tenure) {
 	}
 	p.followMainAddress(&t, owner)
 	return t
+}
+
+// findRemoval returns tenure.Tenure.Left.
+func (b *Book) findRemoval(tenant string, m policy.Mailbox) int64 {
+	name, _, _ := strings.Cut(m.Local, "+")
+	for _, local := range []string{m.Local, name} {
+		m.Local = local
+		if _, isListed := b.lists.MailboxOf(tenant, m); isListed || !b.lists.HasList(tenant) {
+			break
+		}
+		address := string(m.AppendAddress(nil))
+		if b.hasRemoved(tenant, address) {
+			removal, _ := b.single(address, deedNumber)
+			return removal.version.time
+		}
+	}
+	return 0
+}
+
+// hasRemoved reports whether a tenant has removed an address from its list.
+func (b *Book) hasRemoved(tenant, address string) bool {
+	d := b.deeds.of(address)
+	return d != nil && d.Left && b.isHeldBy(tenant, d.now().Holder, address)
 }
 
 // Stamp implements tenure.Ledger.

@@ -122,11 +122,9 @@ func (c *Pages) finishSignOn(q *web.Call) (any, error) {
 	if err != nil {
 		return c.refuseAnswer(q, &s, account.Address, err)
 	}
-	// A leaver's account may live on at the issuer, so she is asked what a link by mail asks. Staff for all tenants are
-	// not, or whoever keeps a list could lock them out.
 	who := c.rights.VouchedPerson(s.Tenant, mailbox)
-	if c.backend.TenureOf(mailbox).IsRemoved && !who.SeesAll() && !c.Site.Takes(q.Context(), mailbox) {
-		return c.refuseAnswer(q, &s, account.Address, errors.New("the mailbox was removed from the list, and gets no mail"))
+	if c.hasLeft(who) {
+		return c.refuseAnswer(q, &s, account.Address, errors.New("the mailbox was removed from the list"))
 	}
 	c.sessions.SetSealed(q, "session", web.VouchedPurpose, web.VouchedSession{
 		Vouching: c.sessions.VouchedBy(s.Tenant, source, web.SessionLife),

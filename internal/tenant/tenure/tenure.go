@@ -91,6 +91,9 @@ type Tenure struct {
 	Formerly []string
 	// IsRemoved is true if the address was taken from a list of mailboxes, and has not come back.
 	IsRemoved bool
+	// Left is when it was removed, as in a Span, or 0 unless that list is still in use. Its server may pass its mail to
+	// somebody else since. An address with a detail has left with its mailbox.
+	Left int64
 	// IsFurther is true if a list of mailboxes has the address as a further one, or had it so when it was removed.
 	IsFurther bool
 	// IsOldName is true if a renamed mailbox has kept this address as a further one.

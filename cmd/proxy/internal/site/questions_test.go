@@ -132,6 +132,9 @@ func (l *life) withStaff() {
 }
 
 func (l *life) isStaff(mailbox string) bool {
+	if l.anyPod().TenureOf(mailbox).Left != 0 { // it gets no link
+		return false
+	}
 	return l.anyPod().ask(l.anyPod().signInByMail(mailbox), "GET /lists/tenant:x", nil) == 200
 }
 
