@@ -145,6 +145,7 @@ func (c *Pages) FindLosses(q *web.Call, changes []web.Loss) web.Losses {
 	}
 	for _, l := range changes {
 		l.Belongings = belongings[l.Address]
+		l.Start = c.backend.TenureOf(l.Address).FindStart()
 		if !l.IsEmpty() {
 			losses.All = append(losses.All, l)
 		}
@@ -199,7 +200,11 @@ func (c *Pages) handOver(q *web.Call, l web.Loss) error {
 		return listsErr
 	}
 	for _, name := range c.listNames(l.Address) {
-		passed, err := c.MailFor(q.Who).pass(q, vaultaccess.Person{Names: c.setup.Tenures(), Address: name, Present: true}, l.To)
+		whose := vaultaccess.Person{Names: c.setup.Tenures(), Address: name, Present: true}
+		if name == l.Address {
+			whose.Start = &l.Start
+		}
+		passed, err := c.MailFor(q.Who).pass(q, whose, l.To)
 		if err == nil && passed.Left > 0 {
 			err = errSomeLeft
 		}

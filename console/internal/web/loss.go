@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/tenant/tenure"
 	"sluice/settings"
 )
 
@@ -24,6 +25,8 @@ type Loss struct {
 	Address string
 	From    string // the mailbox whose additional address it is, or ""
 	To      string // the mailbox to which it will lead; "": it leaves the list of mailboxes
+	// Start is where the stored mail of the address's holder begins. Listing a removed address again ends her time.
+	Start tenure.Start
 	Belongings
 }
 

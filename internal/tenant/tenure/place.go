@@ -32,7 +32,7 @@ func Place(n Names, address string, f Filing) (mailbox string, s Standing) {
 	}
 	t := n.TenureOf(address)
 	recipient, hers := address, t
-	if !t.FindStart().precedes(f) {
+	if !t.FindStart().Precedes(f) {
 		recipient = FindRecipient(n, address, f)
 		if recipient != "" {
 			hers = n.TenureOf(recipient)

@@ -15,8 +15,8 @@ type Start struct {
 	Since  int64 `json:"since,omitempty"`
 }
 
-// precedes reports whether mail was stored from s on.
-func (s Start) precedes(f Filing) bool {
+// Precedes reports whether mail was stored from s on.
+func (s Start) Precedes(f Filing) bool {
 	if f.Stamp != nil {
 		return f.Stamp.Mailbox >= s.Number
 	}
@@ -49,10 +49,10 @@ const MaxRenames = 20
 func FindRecipient(n Names, address string, f Filing) string {
 	for range MaxRenames {
 		t := n.TenureOf(address)
-		if t.FindStart().precedes(f) {
+		if t.FindStart().Precedes(f) {
 			return address
 		}
-		i := slices.IndexFunc(t.Renames, func(r Rename) bool { return r.Start.precedes(f) && !r.End.precedes(f) })
+		i := slices.IndexFunc(t.Renames, func(r Rename) bool { return r.Start.Precedes(f) && !r.End.Precedes(f) })
 		if i < 0 {
 			break
 		}

@@ -27,6 +27,8 @@ type Person struct {
 	// Present means who has the address, or had it last; Former those before her. Strays adds the mail that other
 	// tenants had under it.
 	Present, Former, Strays bool
+	// Start, if not nil, is where the mail of the present holder began before a change that may have ended her time.
+	Start *tenure.Start
 }
 
 func (p *Person) scope() vault.Scope {
@@ -46,7 +48,7 @@ func (p *Person) has(address string, f tenure.Filing) bool {
 	case standing == tenure.Stray:
 		return p.Strays
 	case standing == tenure.Former:
-		return p.Former
+		return p.Former || address == p.Address && p.Start != nil && p.Start.Precedes(f)
 	}
 	return p.Present
 }

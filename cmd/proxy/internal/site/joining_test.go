@@ -211,8 +211,7 @@ func TestMovedMailboxIsJoinedWithItsMail(t *testing.T) {
 		l.give(vault.Held, kim2, "third")
 		l.wantList(l.anyPod().signIn(kim), "/quarantine", "first")
 
-		l.must(it, `POST /vault/kim@b.test/pass {"to": "kim@a.test"}`, nil)
-		l.must(it, "POST "+listOfX+` {"add": [{"address": "kim@a.test", "addresses": ["kim@b.test"]}]}`, nil)
+		l.browse(it, listOfX, url.Values{"address": {kim}, "addresses": {kim2}, "seen": {kim2 + " " + kim}, "keep": {"yes"}})
 		l.wantList(l.anyPod().signIn(kim), "/quarantine", "first second third")
 	})
 }

@@ -148,6 +148,35 @@ func TestPagesAskBeforeTheyHideAndCanKeep(t *testing.T) {
 	}
 }
 
+func TestSamePersonGetsTheMailOfARemovedAddress(t *testing.T) {
+	for _, c := range []struct{ path, form string }{
+		{"/settings/tenant:x", "preview=yes&aliases=kim@b.test+kim@a.test"},
+		{listOfX, "address=kim@a.test&addresses=kim@b.test"},
+		{listOfX, "preview=yes&pasted=Mailbox,Alias%0Akim@a.test,kim@b.test"},
+	} {
+		for keep, want := range map[string]string{"": "first", "yes": "first hers later"} {
+			withTwoAddresses(t, func(l *life, it string) {
+				const add, remove = "POST " + listOfX + ` {"add": ["kim@a.test", "kim@b.test"]}`, "POST " + listOfX + ` {"remove": ["kim@b.test"]}`
+				l.must(it, add, nil)
+				l.must(it, remove, nil)
+				l.must(it, add, nil) // "second" is an earlier holder's from here on
+				l.give(vault.Held, kim2, "hers")
+				l.must(it, remove, nil)
+				l.give(vault.Held, kim2, "later")
+
+				form, _ := url.ParseQuery(c.form)
+				page := l.browse(it, c.path, form)
+				if !strings.Contains(page, "kim@b.test has stored mail (2 messages)") {
+					t.Fatalf("%s did not ask first:\n%s", c.form, page)
+				}
+				form["do"], form["keep"], form["seen"] = []string{"confirm"}, []string{keep}, regexp.MustCompile(`name="seen" value="(.*?)"`).FindStringSubmatch(page)[1:]
+				l.browse(it, c.path, form)
+				l.wantList(l.anyPod().signIn(kim), "/quarantine", want)
+			})
+		}
+	}
+}
+
 func TestRemoveAsksFirst(t *testing.T) {
 	withTwoAddresses(t, func(l *life, it string) {
 		l.must(it, "POST "+listOfX+` {"add": [{"address": "kim@a.test", "addresses": ["kim@b.test"]}]}`, nil)
