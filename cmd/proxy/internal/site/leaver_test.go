@@ -41,3 +41,18 @@ func TestAllAddressesOfALeaverHaveLeft(t *testing.T) {
 		l.wantLeft(false, kim, "k.lee@a.test", "bea@a.test")
 	})
 }
+
+func TestASyncRemovesAndReturnsAMailbox(t *testing.T) {
+	inSchool(t, func(l *life, x *customer) {
+		l.byDirectory = true
+		both := map[string]string{kim: kim, beaAt: beaAt}
+		l.writeList(l.anyPod(), x, both)
+		l.writeList(l.anyPod(), x, map[string]string{beaAt: beaAt})
+		l.wantLeft(true, kim)
+		if l.anyPod().TenureOf("kim+own@a.test").Left == 0 { // with settings in the file, it is a mailbox of its own
+			t.Error("her address with a detail has not left")
+		}
+		l.writeList(l.anyPod(), x, both)
+		l.wantLeft(false, kim, beaAt)
+	})
+}
