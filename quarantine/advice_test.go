@@ -55,7 +55,7 @@ func TestAllowIsNotOfferedForAPathThatFailsSPF(t *testing.T) {
 	for spf, want := range map[string]string{"none": "scanner@club.test", "fail": ""} {
 		o := tracking.Outcome{From: "scanner@club.test", Auth: tracking.Auth{SPF: spf}}
 		atSender := Held{Rcpt: ann, Sender: o.From, author: authorOf(&o)}
-		card := vault.Card{Mailbox: ann, Envelope: vault.Envelope{From: o.From, To: ann}, PathFails: spf == "fail"}
+		card := vault.Card{Tenant: "school", Mailbox: ann, Envelope: vault.Envelope{From: o.From, To: ann}, PathFails: spf == "fail"}
 		inVault, _ := d.stored(vault.Entry{Shelf: vault.Held, Card: card})
 		if got, stored := d.AllowEntry(atSender), d.AllowEntry(inVault); got != want || stored != want {
 			t.Errorf("SPF %s: %q at the sender, and %q in the vault", spf, got, stored)
