@@ -1,23 +1,21 @@
 package console
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
 func TestRemovedAliasesAreNamed(t *testing.T) {
 	const (
 		patch = "PATCH /settings/tenant:shop "
 		two   = `"info@shop.test": "kim@shop.test", "desk@shop.test": "kim@shop.test"`
-		both  = "removes 2 of 2: desk@shop.test, info@shop.test. To add an alias and keep the others, use POST /settings/tenant:shop/aliases."
+		both  = "remove the alias desk@shop.test, the alias info@shop.test."
+		desk  = "remove the alias desk@shop.test."
 	)
 	for request, want := range map[string]string{
 		patch + `{"aliases": {"new@shop.test": "kim@shop.test"}}`:              both,
-		patch + `{"aliases": {"info@shop.test": null}}`:                        both,
+		patch + `{"aliases": {"info@shop.test": null}}`:                        desk,
 		patch + `{"aliases": {}}`:                                              both,
 		patch + `{"aliases": null}`:                                            both,
 		`PUT /tenants/shop {"aliases": {"new@shop.test": "kim@shop.test"}}`:    both,
-		patch + `{"aliases": {"Info@shop.test": "ann@shop.test"}}`:             "removes 1 of 2: desk@shop.test.",
+		patch + `{"aliases": {"Info@shop.test": "ann@shop.test"}}`:             desk,
 		patch + `{"aliases": {` + two + `, "new@shop.test": "kim@shop.test"}}`: "",
 		patch + `{"aliases": {` + two + `, "new@shop.test": null}}`:            "",
 		patch + `{"subject_mark": "[x]"}`:                                      "",
@@ -27,8 +25,10 @@ func TestRemovedAliasesAreNamed(t *testing.T) {
 		w.provide()
 		ops := w.as("operator", "")
 		ops.want(200, `PUT /tenants/shop {"domains": ["shop.test"], "aliases": {`+two+`}}`)
-		if got := ops.readWarnings(request); !strings.Contains(got, want) || want == "" && got != "" {
-			t.Errorf("%s warns %q, want %q", request, got, want)
+		if want != "" {
+			ops.want(409, request, want)
+		} else if got := ops.readWarnings(request); got != "" {
+			t.Errorf("%s warns %q", request, got)
 		}
 	}
 }
@@ -40,7 +40,7 @@ func TestAliasOfTheFileIsNotSaidToBeRemoved(t *testing.T) {
 	w.site.files["tenant:school"] = file
 	ops := w.as("operator", "")
 	ops.want(200, `PATCH /settings/tenant:school {"aliases": {"info@school.test": "ann@school.test", "desk@school.test": "ann@school.test"}}`)
-	if got := ops.readWarnings(`PATCH /settings/tenant:school {"aliases": {}}`); !strings.Contains(got, "removes 1 of 2: desk@school.test.") {
-		t.Errorf("the warnings are %q", got)
-	}
+	ops.want(409, `PATCH /settings/tenant:school {"aliases": {}}`, "remove the alias desk@school.test.")
+	ops.want(200, `PATCH /settings/tenant:school {"aliases": {"info@school.test": "tom@school.test", "desk@school.test": null}}`)
+	ops.want(409, `PATCH /settings/tenant:school {"aliases": {}}`, "remove the alias info@school.test.") // its mail would go elsewhere
 }

@@ -49,7 +49,9 @@ func TestProvidedByEveryRoleAndWay(t *testing.T) {
 	const school = "tenant:school"
 	type way func(*visitor) *httptest.ResponseRecorder
 	patch := func(owner, body string) way {
-		return func(v *visitor) *httptest.ResponseRecorder { return v.send("PATCH", "/settings/"+owner, body) }
+		return func(v *visitor) *httptest.ResponseRecorder {
+			return v.send("PATCH", "/settings/"+owner+"?force=true", body)
+		}
 	}
 	form := func(setting string, fields ...string) way {
 		return func(v *visitor) *httptest.ResponseRecorder {
@@ -148,7 +150,7 @@ func TestProvidedAnswers(t *testing.T) {
 	}
 	p.unaware = []string{"pod-1"}
 	ops.want(409, `PATCH /settings/tenant:shop {"copies": false}`, "pod-1")
-	ops.want(200, `PATCH /settings/tenant:shop {"tokens": []}`)
+	ops.want(200, `PATCH /settings/tenant:shop?force=true {"tokens": []}`)
 	p.unaware, p.off = nil, true
 	ops.want(409, `PATCH /settings/tenant:school {"copies": false}`, "provision.route")
 }

@@ -41,7 +41,7 @@ func TestEachSetting(t *testing.T) {
 		{"tenant:school", "helpdesk", `["ann@school.test"]`, `["ann@school.test","help@school.test"]`, `["help@school.test"]`},
 	} {
 		for _, step := range [][2]string{{c.value, c.now}, {"null", c.before}} {
-			r := it.send("PATCH", "/settings/"+c.owner, `{"`+c.name+`":`+step[0]+`}`)
+			r := it.send("PATCH", "/settings/"+c.owner+"?force=true", `{"`+c.name+`":`+step[0]+`}`)
 			var page struct{ Now map[string]json.RawMessage }
 			if err := json.Unmarshal(r.Body.Bytes(), &page); err != nil || string(page.Now[c.name]) != step[1] {
 				t.Errorf("%s: %s is %s: %d, %s", c.owner, c.name, step[0], r.Code, r.Body)
@@ -92,11 +92,11 @@ func TestAliasGivesNoRights(t *testing.T) {
 		"ops@school.test": http.StatusBadRequest, "OPS@School.test": http.StatusBadRequest, "it@clinic.test": http.StatusBadRequest,
 		"help@school.test": http.StatusOK, "Info@SCHOOL.test": http.StatusOK,
 	} {
-		if r := it.send("PATCH", "/settings/tenant:school", `{"aliases":{"`+alias+`":"it@school.test"}}`); r.Code != want {
+		if r := it.send("PATCH", "/settings/tenant:school?force=true", `{"aliases":{"`+alias+`":"it@school.test"}}`); r.Code != want {
 			t.Errorf("%s: %d %s", alias, r.Code, r.Body)
 		}
 	}
-	if r := w.as("operator", "").send("PATCH", "/settings/tenant:school", `{"aliases":{"ops@school.test":"it@school.test"}}`); r.Code != http.StatusOK {
+	if r := w.as("operator", "").send("PATCH", "/settings/tenant:school?force=true", `{"aliases":{"ops@school.test":"it@school.test"}}`); r.Code != http.StatusOK {
 		t.Errorf("an operator: %d %s", r.Code, r.Body)
 	}
 }

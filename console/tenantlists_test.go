@@ -133,7 +133,7 @@ func TestChangesOfATenantLackThoseOfADomainsFormerTenant(t *testing.T) {
 	ops := w.as("operator", "")
 	for _, request := range []string{
 		`PUT /tenants/law {"domains": ["moved.test"]}`, `POST /lists/moved.test {"add": {"allow": ["court.test"]}}`,
-		`PUT /tenants/law {"domains": []}`, `PUT /tenants/shop {"domains": ["moved.test"]}`,
+		`PUT /tenants/law?force=true {"domains": []}`, `PUT /tenants/shop {"domains": ["moved.test"]}`,
 	} {
 		ops.want(200, request)
 		w.pass(time.Minute)

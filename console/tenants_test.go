@@ -172,7 +172,7 @@ func TestProvisionByEveryRoleAndWay(t *testing.T) {
 			{"", press("/tenants/shop", "name", "shp")}, {"", undo(settings.Tenant)}, {"", undo(settings.Domain)},
 			{admins, send("PATCH", "/settings/tenant:school", `{"domains": ["annex.test", "new.test"]}`)},
 			{admins, press("/domains/new.test?tenant=school")},
-			{admins, send("PATCH", "/settings/tenant:school", `{"domains": null}`)},
+			{admins, send("PATCH", "/settings/tenant:school?force=true", `{"domains": null}`)},
 			{admins, press("/domains/annex.test", "do", "remove", "domain", "annex.test")},
 			{"", press("/domains/annex.test", "do", "remove")},
 			{"", press("/domains/annex.test?tenant=clinic", "do", "remove", "domain", "annex.test")},
@@ -225,7 +225,7 @@ func TestTenantIsSavedWholeOrNotAtAll(t *testing.T) {
 	ops.want(400, `PUT /tenants/bar {"domains": ["bar.test"], "aliases": {"a@shop.test": "b@bar.test"}}`, "aliases.a@shop.test")
 	ops.want(400, `PUT /tenants/bar {"colour": "blue"}`)
 
-	const bar, gone = `PUT /tenants/bar {"domains": ["bar.test"]}`, `PATCH /settings/tenant:shop {"domains": []}`
+	const bar, gone = `PUT /tenants/bar {"domains": ["bar.test"]}`, `PATCH /settings/tenant:shop?force=true {"domains": []}`
 	p.unaware = []string{"pod-2"}
 	ops.want(409, bar, "pod-2")
 	ops.want(409, "DELETE /tenants/shop", "pod-2")
@@ -249,7 +249,7 @@ func TestDomainNeedsProof(t *testing.T) {
 	p := w.provide()
 	w.as("operator", "").want(200, newShop)
 	it := w.as("user", "it@shop.test")
-	const more = `PATCH /settings/tenant:shop {"domains": ["shop.test", "bücher.test"], "aliases": {"info@bücher.test": "sue@shop.test"}}`
+	const more = `PATCH /settings/tenant:shop?force=true {"domains": ["shop.test", "bücher.test"], "aliases": {"info@bücher.test": "sue@shop.test"}}`
 	var f web.Failure
 	if err := json.Unmarshal([]byte(it.want(409, more)), &f); err != nil || f.Proof == nil || f.Proof.Name != "_sluice.xn--bcher-kva.test" {
 		t.Fatalf("%+v: %v", f, err)

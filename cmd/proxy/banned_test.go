@@ -113,7 +113,7 @@ func TestBansAndGroupsByAPI(t *testing.T) {
 	}
 	s.operate(`PATCH /settings/tenant:shop {"banned": {"words": [`+strings.Join(many, ",")+`]}}`, "400 ", "at most 1000 words")
 
-	s.operate(`PATCH /settings/tenant:shop {"domains": ["shop.test"]}`, "200 ") // its member goes with it, and the group stays
+	s.operate(`PATCH /settings/tenant:shop?force=true {"domains": ["shop.test"]}`, "200 ") // its member goes with it, and the group stays
 	send("sue@shop.test", "https://bit.ly/a", "550 ")
 
 	export := s.call("operator", "GET", "/-/settings?tenant=shop", "")[4:]

@@ -41,7 +41,7 @@ tenants: [{name: firm, may: {admins: [domains]}}]
 	put := func(tenant, domains string, server *smtptest.Server, want ...string) string {
 		t.Helper()
 		list := strings.Join(strings.Fields(domains), `.test", "`)
-		return s.operate(fmt.Sprintf(`PUT /tenants/%s {"domains": ["%s.test"], "servers": [%q]}`, tenant, list, server.Addr()), want...)
+		return s.operate(fmt.Sprintf(`PUT /tenants/%s?force=true {"domains": ["%s.test"], "servers": [%q]}`, tenant, list, server.Addr()), want...)
 	}
 	for i, c := range []struct {
 		domains, status, want string

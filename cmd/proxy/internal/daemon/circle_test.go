@@ -34,7 +34,7 @@ func TestCirclesAreRefused(t *testing.T) {
 						delete(aliases, alias+"@school.test")
 					}
 					text, _ := json.Marshal(aliases)
-					request = fmt.Sprintf(`PATCH /settings/tenant:school {"aliases": %s}`, text)
+					request = fmt.Sprintf(`PATCH /settings/tenant:school?force=true {"aliases": %s}`, text)
 				}
 				request = strings.Replace(request, `["@school.test"]`, "[]", 1)
 				if i < len(all)-1 || circle == "" {

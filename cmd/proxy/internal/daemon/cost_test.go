@@ -42,7 +42,7 @@ stores: [{name: a, url: "file://`+t.TempDir()+`"}]
 	return signIn(t, p, "user", "it@s.test")
 }
 
-const patchShop = "PATCH /settings/tenant:shop "
+const patchShop = "PATCH /settings/tenant:shop?force=true "
 
 func TestCostsGrowInProportion(t *testing.T) {
 	smtptest.Slow(t)

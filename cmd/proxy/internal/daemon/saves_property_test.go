@@ -177,7 +177,7 @@ func outlinePages(t *testing.T, text, local string) map[string][]string {
 	s := startProvidedSite(t, "", "")
 	defer s.stop()
 	ops, all := s.operator(), map[string][]string{}
-	ops.want(200, fmt.Sprintf(`PATCH /settings/tenant:school {"brand": {"name": %q}, "contact": %[1]q, "aliases": {"%s@school.test": "ann@school.test"}}`, text, local))
+	ops.want(200, fmt.Sprintf(`PATCH /settings/tenant:school?force=true {"brand": {"name": %q}, "contact": %[1]q, "aliases": {"%s@school.test": "ann@school.test"}}`, text, local))
 	ops.want(200, `POST /mailboxes/tenant:school {"add": [{"address": "m`+local+`@school.test"}]}`)
 	owners := []string{"tenant:", "tenant:school", annAtSchool} // the first is no scope
 	for i, owner := range owners {

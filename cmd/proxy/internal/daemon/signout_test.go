@@ -42,7 +42,7 @@ func TestWhatEndsSessions(t *testing.T) {
 		{"b@school.test", []string{edit + `{"remove": ["b@school.test"]}`}, 401},
 		{"c@school.test", []string{rename("c", "c2")}, 200},
 		{"d@school.test", []string{rename("d", "d2"), `POST /sign-outs {"for": "d2@school.test"}`}, 401},
-		{"e@shop.test", []string{`PATCH /settings/tenant:shop {"domains": []}`, addShop}, 401},
+		{"e@shop.test", []string{`PATCH /settings/tenant:shop?force=true {"domains": []}`, addShop}, 401},
 	}
 	var cookies []string
 	for i, c := range cases {
@@ -108,7 +108,7 @@ func TestLeaverIsSignedOutWithoutHerColleague(t *testing.T) {
 		hers := s.signIn("ann@school.test")
 		s.ask(`PATCH /settings/tenant:school {"aliases": {"ann@school.test": "col@school.test"}}`, "200 ")
 		s.ask(request, "200 ", answer)
-		s.ask(`PATCH /settings/tenant:school {"aliases": {}}`, "200 ")
+		s.ask(`PATCH /settings/tenant:school?force=true {"aliases": {}}`, "200 ")
 		s.wantSession("the leaver after "+request, hers, 401)
 		s.wantSession("the colleague after "+request, colleague, 200)
 	}
@@ -139,7 +139,7 @@ func TestSignOutReachesAnOldNameThatNobodyHas(t *testing.T) {
 	for old, isReused := range map[string]bool{"a@school.test": false, "b@school.test": true} {
 		s.ask(add+`"`+old+`"}]}`, "200 ")
 		s.ask(add+`"new-`+old+`", "addresses": ["`+old+`"]}]}`, "200 ")
-		s.ask(add+`"new-`+old+`", "addresses": []}]}`, "200 ")
+		s.ask(add+`"new-`+old+`", "addresses": []}], "force": true}`, "200 ")
 		if isReused {
 			s.ask(add+`"`+old+`"}]}`, "200 ")
 		}

@@ -146,7 +146,7 @@ func TestProvidedSecrets(t *testing.T) {
 	h.as(admin, `PATCH /settings/tenant:shop {"clients": [{"name": "given", "renew": true}, {"name": "made"}]}`, "200 ")
 	h.wantReply(proxytest.SendOut(c, "sue@shop.test", "with the old password"), "4")
 	h.wantReply(proxytest.SendOut(other, "sue@shop.test", "unchanged"), "250 ")
-	h.operate(`PUT /tenants/shop {"clients": [{"name": "made", "networks": ["192.0.2.1"]}], "tokens": [{"name": "made"}]}`, "200 ")
+	h.operate(`PUT /tenants/shop?force=true {"clients": [{"name": "made", "networks": ["192.0.2.1"]}], "tokens": [{"name": "made"}]}`, "200 ")
 	h.wantReply(proxytest.SendOut(other, "sue@shop.test", "from elsewhere"), "4")
 	h.as(token, "GET /settings/tenant:shop", "401 ")
 

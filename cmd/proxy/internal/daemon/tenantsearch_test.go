@@ -21,7 +21,7 @@ func TestTenantsAreFoundByAnyPart(t *testing.T) {
 	want("s.t", 9, "shop")
 	want("", 1, "maple-dental")
 	want("p\ns.", 9, "")
-	ops.want(200, `PATCH /settings/tenant:smile {"domains": ["teeth.test"]}`)
+	ops.want(200, `PATCH /settings/tenant:smile?force=true {"domains": ["teeth.test"]}`)
 	want("dental", 9, "maple-dental")
 	want("eeth", 9, "smile")
 }

@@ -120,7 +120,7 @@ func TestTypedServerGetsOnlyMailboxesThatWillUseIt(t *testing.T) {
 	h.ops.want(http.StatusOK, `POST /mailboxes/tenant:shop {"add":["kim@shop.test","ok@store.test"]}`)
 	h.typeServer(`PATCH /settings/store.test {"servers":[%q]}`, http.StatusOK, "ok@store.test")
 	h.typeServer(typeForShop, http.StatusBadRequest, "kim@shop.test")
-	h.typeServer(`PUT /tenants/shop {"domains":["new.test","store.test"],"servers":[%q]}`, http.StatusOK, "")
+	h.typeServer(`PUT /tenants/shop?force=true {"domains":["new.test","store.test"],"servers":[%q]}`, http.StatusOK, "")
 }
 
 func TestNewTLSModeOffersNoMailbox(t *testing.T) {

@@ -183,7 +183,7 @@ func TestAliasDomainEndsWithItsMainDomain(t *testing.T) {
 		l.want(400, operatorToken, `PATCH /settings/store.test {"alias_of": "a.test"}`)
 		l.must(operatorToken, `PATCH /settings/store.test {"alias_of": "shop.test"}`, nil)
 		for _, domains := range []string{`["store.test"]`, `["shop.test", "store.test"]`} {
-			l.must(operatorToken, `PUT /tenants/shop {"domains": `+domains+`}`, nil)
+			l.must(operatorToken, `PUT /tenants/shop?force=true {"domains": `+domains+`}`, nil)
 			if got := l.anyPod().Mailbox("kim@store.test"); got != "kim@store.test" {
 				t.Errorf("with %s, the address leads to %s", domains, got)
 			}

@@ -45,7 +45,7 @@ func TestAcceptedMailGoesToTheOnceJoinedAddress(t *testing.T) {
 		{"with a new holder", []string{joinDomains},
 			[]string{list + `{"add": ["kim@b.test"]}`, list + `{"remove": ["kim@b.test"]}`, list + `{"add": ["kim@b.test"]}`}, kim2, kim},
 		{"a further address, removed", []string{list + `{"add": [{"address": "kim@a.test", "addresses": ["kim@b.test"]}]}`},
-			[]string{list + `{"add": ["kim@a.test"]}`}, kim2, kim},
+			[]string{list + `{"add": ["kim@a.test"], "force": true}`}, kim2, kim},
 		{"a further address, made a mailbox", []string{list + `{"add": [{"address": "kim@a.test", "addresses": ["kim@b.test"]}]}`},
 			[]string{"PUT " + listOfX + ` {"mailboxes": ["kim@a.test", "kim@b.test"]}`}, kim2, kim},
 		{"a further address of a leaver", []string{list + `{"add": [{"address": "kim@a.test", "addresses": ["kim@b.test"]}]}`},
@@ -93,14 +93,14 @@ func TestChangesNameTheAddressesThatTheyJoinOrPart(t *testing.T) {
 		{role, `PATCH /settings/tenant:x {"helpdesk": [], "aliases": {"kim@b.test": "ann@a.test"}}`, "", "ann@a.test"},
 		{threshold, `PATCH /settings/kim@b.test {"thresholds": null}`, joins, kim},
 		{threshold, `PATCH /settings/kim@b.test {"thresholds": null, "subject_mark": "x"}`, "", kim2},
-		{`PATCH /settings/tenant:x {"aliases": {"kim@b.test": "ann@a.test"}}`, `PATCH /settings/tenant:x {"aliases": null}`, "can then read its new mail", kim},
+		{`PATCH /settings/tenant:x {"aliases": {"kim@b.test": "ann@a.test"}}`, `PATCH /settings/tenant:x?force=true {"aliases": null}`, "can then read its new mail", kim},
 		{`PATCH /settings/tenant:x {"aliases": {"desk@a.test": "kim@b.test"}}`, `PATCH /settings/tenant:x {"helpdesk": ["desk@a.test"]}`, parts, kim2},
 		{"", list + `{"add": ["kim@b.test"]}`, parts, kim2},
 		{"", list + `{"add": ["kim@a.test"]}`, "", kim},
 		{list + `{"add": ["kim@a.test"]}`, list + `{"add": [{"address": "kim@b.test", "addresses": ["kim@a.test"]}]}`, "", kim2},
 		{list + `{"add": ["kim@b.test"]}`, list + `{"remove": ["kim@b.test"]}`, "kim@b.test stays apart from kim@a.test", kim2},
-		{list + `{"add": [{"address": "ann@a.test", "addresses": ["kim@b.test"]}]}`, list + `{"add": ["ann@a.test"]}`, joins, kim},
-		{list + `{"add": [{"address": "kim@a.test", "addresses": ["kim@b.test"]}]}`, list + `{"add": ["kim@a.test"]}`, "", kim},
+		{list + `{"add": [{"address": "ann@a.test", "addresses": ["kim@b.test"]}]}`, list + `{"add": ["ann@a.test"], "force": true}`, joins, kim},
+		{list + `{"add": [{"address": "kim@a.test", "addresses": ["kim@b.test"]}]}`, list + `{"add": ["kim@a.test"], "force": true}`, "", kim},
 	} {
 		withTwoAddresses(t, func(l *life, _ string) {
 			if c.before != "" {
@@ -195,7 +195,7 @@ func TestRemovedMailboxIsLacking(t *testing.T) {
 			t.Errorf("unknown are Kim %v, with a detail %v, and Ann %v", lacks("Kim"), lacks("kim+shop"), lacks("ann"))
 		}
 		l.must(it, "POST "+listOfX+` {"add": [{"address": "kim@a.test", "addresses": ["kim@b.test"]}]}`, nil)
-		l.must(it, "POST "+listOfX+` {"add": ["kim@a.test"]}`, nil)
+		l.must(it, "POST "+listOfX+` {"add": ["kim@a.test"], "force": true}`, nil)
 		if lacks("kim") || l.anyPod().Mailbox(kim2) != kim {
 			t.Error("a removed further address is not joined")
 		}

@@ -143,7 +143,7 @@ func (l *life) adminOf(c *customer) string {
 	var answer struct {
 		Made struct{ Tokens map[string]string }
 	}
-	l.must(operatorToken, fmt.Sprintf(`PATCH /settings/tenant:%s {"tokens": [{"name": "portal", "role": "admin", "renew": true}]}`, c.name), &answer)
+	l.must(operatorToken, fmt.Sprintf(`PATCH /settings/tenant:%s?force=true {"tokens": [{"name": "portal", "role": "admin", "renew": true}]}`, c.name), &answer)
 	l.visitors = append(l.visitors, &visitor{key: "Bearer " + answer.Made.Tokens["portal"], customer: c})
 	return l.visitors[len(l.visitors)-1].key
 }
@@ -285,7 +285,7 @@ func (l *life) moveByAPI() bool {
 		return false
 	}
 	text, _ := json.Marshal(domains)
-	if p.ask(operatorToken, fmt.Sprintf(`PATCH /settings/tenant:%s {"domains": %s}`, c.name, text), nil) != 200 {
+	if p.ask(operatorToken, fmt.Sprintf(`PATCH /settings/tenant:%s?force=true {"domains": %s}`, c.name, text), nil) != 200 {
 		return false
 	}
 	c.had[domain] = true
@@ -305,7 +305,7 @@ func (l *life) aliasByAPI() bool {
 	if c.name == "" {
 		owner = policy.DomainOf(address)
 	}
-	if l.anyPod().ask(operatorToken, fmt.Sprintf(`PATCH /settings/%s {"aliases": {%q: %s}}`, owner, address, value), nil) != 200 {
+	if l.anyPod().ask(operatorToken, fmt.Sprintf(`PATCH /settings/%s?force=true {"aliases": {%q: %s}}`, owner, address, value), nil) != 200 {
 		return false // a circle
 	}
 	if value != "null" {

@@ -209,7 +209,7 @@ func TestATenantRemovesNoFactorWithItsDomain(t *testing.T) {
 		l.withStaff()
 		l.must(operatorToken, `PATCH /settings/tenant:x {"domains": ["c.test"]}`, nil)
 		l.enrol("kim@c.test", "hers")
-		l.must(l.anyPod().signIn("it@a.test"), `PATCH /settings/tenant:x {"domains": []}`, nil)
+		l.must(l.anyPod().signIn("it@a.test"), `PATCH /settings/tenant:x?force=true {"domains": []}`, nil)
 		l.wantFactor("kim@c.test", "hers")
 	})
 }

@@ -161,7 +161,7 @@ func (o *office) enlist(c *clerk) {
 func (o *office) alias(c *clerk) {
 	if to := pick(o.life, o.people); to != c && o.isHome(to) {
 		c.isAlias = true
-		o.must(operatorToken, fmt.Sprintf(`PATCH /settings/tenant:x {"aliases": {%q: %q}}`, c.address, to.address), nil)
+		o.must(operatorToken, fmt.Sprintf(`PATCH /settings/tenant:x?force=true {"aliases": {%q: %q}}`, c.address, to.address), nil)
 	}
 }
 
@@ -176,7 +176,7 @@ func (o *office) join(c *clerk) {
 func (o *office) giveBack(c *clerk) {
 	if c.isAlias {
 		c.isAlias = false
-		o.must(operatorToken, fmt.Sprintf(`PATCH /settings/tenant:x {"aliases": {%q: null}}`, c.address), nil)
+		o.must(operatorToken, fmt.Sprintf(`PATCH /settings/tenant:x?force=true {"aliases": {%q: null}}`, c.address), nil)
 	}
 	if o.isHome(c) {
 		return
