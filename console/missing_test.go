@@ -64,6 +64,19 @@ func TestMissingChangesAreNoEmptyLists(t *testing.T) {
 	}
 }
 
+type providerWithoutRecords struct{ fakeProvided }
+
+func (providerWithoutRecords) Incomplete() bool { return true }
+
+func TestATokenThatCannotBeLookedUpIsOurFault(t *testing.T) {
+	w := newWorld(t)
+	provider, program := w.provideAll(), w.stranger()
+	program.headers["Authorization"] = "Bearer 0123456789abcdef"
+	program.want(401, "GET /mail")
+	w.setSite(providerWithoutRecords{fakeProvided{provider}})
+	program.want(503, "GET /mail")
+}
+
 // A rebootedMail has mail only in its stores.
 type rebootedMail struct {
 	Mail

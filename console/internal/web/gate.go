@@ -157,11 +157,11 @@ func (c *Gate) SaveEdit(q *Call, changes []settings.Change, list *ListEdit) erro
 	if err != nil {
 		return err
 	}
-	rerouted := c.listRerouted(changes)
+	rerouted, listEnded := c.listRerouted(changes), c.watchTokens(changes)
 	if err := c.savePermitted(q, changes, list); err != nil {
 		return err
 	}
-	q.Once.Warnings = append(q.Once.Warnings, joins...)
+	q.Once.Warnings = slices.Concat(q.Once.Warnings, joins, listEnded())
 	if len(rerouted) > 0 {
 		c.WarnOfServers(q.Context(), q, backend.DomainTest{Owners: rerouted, Began: began})
 	}

@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"strings"
@@ -92,7 +93,8 @@ func (c *server) routes(endpoints []Endpoint) http.Handler {
 	mux.HandleFunc("GET /static/{version}/{file}", serveStatic)
 	mux.HandleFunc("GET "+brandPath+"{kind}/{version}", c.serveBrand)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		c.fail(w, &Call{Request: r, Writer: w, Who: c.sessions.whoAsks(r), JSON: strings.HasPrefix(r.URL.Path, APIPath)}, ErrNotFound)
+		who, _ := c.sessions.whoAsks(r)
+		c.fail(w, &Call{Request: r, Writer: w, Who: who, JSON: strings.HasPrefix(r.URL.Path, APIPath)}, ErrNotFound)
 	})
 	crossing := http.NewCrossOriginProtection()
 	if err := crossing.AddTrustedOrigin(c.conf.URL); err != nil {
@@ -123,8 +125,9 @@ func withHeaders(next http.Handler) http.Handler {
 // answer answers a request to an endpoint, as a page or as JSON.
 func (c *server) answer(e *Endpoint, w http.ResponseWriter, r *http.Request, asJSON bool) {
 	c.setup.Resolver.Refresh()
-	q := &Call{Request: r, Writer: w, Who: c.sessions.whoAsks(r), JSON: asJSON}
-	result, err := c.result(e, q)
+	who, whyNobody := c.sessions.whoAsks(r)
+	q := &Call{Request: r, Writer: w, Who: who, JSON: asJSON}
+	result, err := c.result(e, q, whyNobody)
 	c.log.logRefusedRequest(e, q, err)
 	to, redirects := result.(Redirect)
 	file, downloads := result.(Download)
@@ -155,10 +158,10 @@ func (c *server) answer(e *Endpoint, w http.ResponseWriter, r *http.Request, asJ
 	}
 }
 
-func (c *server) result(e *Endpoint, q *Call) (any, error) {
+func (c *server) result(e *Endpoint, q *Call, whyNobody error) (any, error) {
 	switch have := q.Who.Highest(); {
 	case have == Nobody && e.Least > Nobody:
-		return nil, errSignIn
+		return nil, cmp.Or[error](whyNobody, errSignIn)
 	case have < e.Least:
 		return nil, ErrNotFound
 	}
