@@ -220,7 +220,7 @@ func (c *Pages) deliverLink(address, wanted string, l *language.Language) bool {
 		c.log.Logger().Warn(`no sign-in link for an operator, admin or helpdesk, as no route takes his mail; "sluice console" prints one`, "domain", policy.DomainOf(address))
 		return false
 	}
-	if c.hasLeft(c.rights.PersonAt(address)) {
+	if c.rights.HasLeft(c.rights.PersonAt(address)) {
 		c.log.Logger().Warn("no sign-in link, as the address was removed from the list of mailboxes", "domain", policy.DomainOf(address))
 		return false
 	}
@@ -232,12 +232,6 @@ func (c *Pages) deliverLink(address, wanted string, l *language.Language) bool {
 		return false
 	}
 	return true
-}
-
-// hasLeft reports whether a person cannot sign in, as her mailbox was removed from its list. Her server may pass the link
-// to a colleague, and her other accounts may live on. Staff for all tenants can, or whoever keeps a list could lock them out.
-func (c *Pages) hasLeft(who *web.Person) bool {
-	return !who.SeesAll() && c.backend.TenureOf(who.Mailbox).Left != 0
 }
 
 // signIn opens a link. It only sets a cookie in this browser, so a scanner that follows links
@@ -303,7 +297,7 @@ func (c *Pages) makeSignInLink(q *web.Call) (any, error) {
 	if c.isJoined(in.For) && c.rights.PersonAt(address).Highest() > web.User {
 		return nil, web.BadInput("for", "This address is joined to "+address+", but does not have its role. Ask for a link for that address.")
 	}
-	if !backend.IsHostLink(q.Context()) && c.hasLeft(c.rights.PersonAt(address)) {
+	if !backend.IsHostLink(q.Context()) && c.rights.HasLeft(c.rights.PersonAt(address)) {
 		return nil, web.BadInput("for", "This address was removed from the list of mailboxes.")
 	}
 	record := settings.Change{Owner: address, Kind: settings.SignIn, Name: address, Value: "yes"}

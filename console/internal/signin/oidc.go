@@ -123,7 +123,7 @@ func (c *Pages) finishSignOn(q *web.Call) (any, error) {
 		return c.refuseAnswer(q, &s, account.Address, err)
 	}
 	who := c.rights.VouchedPerson(s.Tenant, mailbox)
-	if c.hasLeft(who) {
+	if c.rights.HasLeft(who) {
 		return c.refuseAnswer(q, &s, account.Address, errors.New("the mailbox was removed from the list"))
 	}
 	c.sessions.SetSealed(q, "session", web.VouchedPurpose, web.VouchedSession{

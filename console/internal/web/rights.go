@@ -236,3 +236,9 @@ func (c *Rights) FindOutcome(q *Call, id string) (*tracking.Outcome, error) {
 	}
 	return nil, ErrNotFound
 }
+
+// HasLeft reports whether a person's mailbox was removed from its list. Her server may pass a sign-in link to a colleague,
+// and her other accounts may live on. Staff for all tenants never have, or whoever keeps a list could lock them out.
+func (c *Rights) HasLeft(who *Person) bool {
+	return !who.SeesAll() && c.backend.TenureOf(who.Mailbox).Left != 0
+}

@@ -56,15 +56,7 @@ func (c *Rights) findMaker(tenant string, t provision.Token) (mailbox string, wo
 	mailbox, standing := tenure.Place(c.Setup.Tenures(), t.MadeBy, tenure.Filing{Tenant: home, Time: t.MadeAt})
 	isHers := standing == tenure.Owned || standing == tenure.Stray // of a foreign address nothing more is known
 	maker := c.PersonAt(mailbox)
-	return mailbox, isHers && maker.in(tenant) >= Admin && (maker.SeesAll() || !c.hasLeft(mailbox))
-}
-
-// hasLeft reports whether a mailbox was removed from a list that is still in use. The setting admins may still name it.
-// Staff for all tenants are not asked this, or whoever keeps a list could end their tokens.
-func (c *Rights) hasLeft(mailbox string) bool {
-	home, _ := c.Setup.TenantOf(mailbox)
-	t := c.backend.TenureOf(mailbox)
-	return t.IsRemoved && !t.IsFurther && c.Setup.MailboxIndex().HasList(home)
+	return mailbox, isHers && maker.in(tenant) >= Admin && !c.HasLeft(maker) // the setting admins may still name a leaver
 }
 
 func describeEnd(t provision.Token) string {
