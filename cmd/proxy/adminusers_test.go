@@ -13,21 +13,18 @@ const leastConfig = "hostname: mx.y.test\nlisteners: [{address: \":25\"}]\nroute
 func TestCheckConfigSaysWhoOperates(t *testing.T) {
 	const token = "console: {tokens: [{name: portal, token: 0123456789abcdef0123456789abcdef, role: operator, tenant: firm}]}"
 	for _, c := range []struct {
-		settings, kubernetes string
-		code                 int
-		want                 string // in the first line
+		settings string
+		code     int
+		want     string // in the first line
 	}{
-		{"", "", exitDone, `note: Without admin.users, every account of this host can operate Sluice. Write 'users: [root, "@sluice-keys"]'`},
-		{"", "192.0.2.1", exitDone, "good"},
-		{"admin: {address: none}", "", exitDone, "good"},
-		{"admin: {users: []}", "", exitDone, "good"},
-		{`admin: {users: [root, "@sluice-keys", "@root", "54321"]}`, "", exitDone, "good"},
-		{"admin: {users: [root, rooot]}", "", exitDone, `4:23: note: "rooot" admits nobody`},
-		{"admin: {users: [root, @sluice-keys]}", "", exitFailed, "quotes"},
-		{"admin:\n  users:\n    - @sluice-keys", "", exitFailed, "quotes"},
-		{token, "", exitWarnings, `warning: the token "portal" has a tenant, so it is only an admin of "firm"`},
+		{"", exitDone, "good"},
+		{"admin: {users: []}", exitDone, "good"},
+		{`admin: {users: [root, "@sluice-keys", "@root", "54321"]}`, exitDone, "good"},
+		{"admin: {users: [root, rooot]}", exitDone, `4:23: note: "rooot" admits nobody`},
+		{"admin: {users: [root, @sluice-keys]}", exitFailed, "quotes"},
+		{"admin:\n  users:\n    - @sluice-keys", exitFailed, "quotes"},
+		{token, exitWarnings, `warning: the token "portal" has a tenant, so it is only an admin of "firm"`},
 	} {
-		t.Setenv("KUBERNETES_SERVICE_HOST", c.kubernetes)
 		code, out, _ := command(t, leastConfig+c.settings+"\n", "check-config", "--strict", "-")
 		if first, _, _ := strings.Cut(out, "\n"); code != c.code || !strings.Contains(first, c.want) {
 			t.Errorf("%s: exit %d\n%s", c.settings, code, out)
@@ -48,10 +45,9 @@ func TestDumpKeepsAdminUsers(t *testing.T) {
 // BenchmarkCommandBesideSessions measures the search for a command's socket, with 9,000 sessions open. Both their ends
 // are on this host, so it needs 19,000 open files.
 func BenchmarkCommandBesideSessions(b *testing.B) {
-	src := goodConfig(b, "")
-	open, guarded := startHost(b, src), startHost(b, src, "--set", "admin.users=root")
+	h := startHost(b, goodConfig(b, ""), "--set", "admin.users=root")
 	for range 9000 {
-		conn, err := net.Dial("tcp", guarded.mail)
+		conn, err := net.Dial("tcp", h.mail)
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -60,13 +56,9 @@ func BenchmarkCommandBesideSessions(b *testing.B) {
 			b.Fatal(greeting, err)
 		}
 	}
-	for name, h := range map[string]*host{"unset": open, "admin.users": guarded} {
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				if code := run(b.Context(), []string{"list", "show", "--admin", h.admin}, nil, io.Discard, io.Discard); code != exitDone {
-					b.Fatal("exit ", code)
-				}
-			}
-		})
+	for b.Loop() {
+		if code := run(b.Context(), []string{"list", "show", "--admin", h.admin}, nil, io.Discard, io.Discard); code != exitDone {
+			b.Fatal("exit ", code)
+		}
 	}
 }

@@ -93,21 +93,6 @@ func TestWholeConfigurationsInPages(t *testing.T) {
 	}
 }
 
-// A reader who copies a whole file, or replaces setup's line, must not make every account of the host an operator.
-func TestExamplesKeepAdminUsers(t *testing.T) {
-	smtptest.Unraced(t, "one goroutine reads documents")
-	texts := []string{page(t, "../../deploy/sluice.yaml"), page(t, "../../deploy/packages/sluice.yaml")}
-	for _, path := range pages(t) {
-		blocks, _ := readCode(t, path)
-		texts = append(texts, blocks...)
-	}
-	for _, text := range texts {
-		if (isWholeConfiguration(text) || strings.Contains("\n"+text, "\nadmin:")) && !strings.Contains(text, `users: [root, "@sluice-keys"`) {
-			t.Errorf("admin.users is missing in:\n%s", text)
-		}
-	}
-}
-
 // Pasting an example whose key is in setup's file is an error, so the key's line says how to merge it.
 func TestExamplesSayWhereTheyGo(t *testing.T) {
 	smtptest.Unraced(t, "one goroutine reads documents")

@@ -16,7 +16,6 @@ listeners:
   - address: 0.0.0.0:25                      # systemd holds this port: sluice.socket
 admin:
   address: 127.0.0.1:8025                    # probes, metrics, and commands such as "sluice reload"
-  users: [root, "@sluice-keys"]              # the accounts and groups that may run commands
 
 # Doubtful mail of new senders is accepted only at its second attempt. Mail from this host
 # and from private networks never waits.

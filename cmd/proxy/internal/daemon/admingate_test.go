@@ -26,6 +26,14 @@ func withUsers(t *testing.T, settings string) (*Proxy, *logBuffer) {
 	return newLoggedProgram(t, src)
 }
 
+// asOwnAccount stands in for the kernel, which knows no client of a request that came without a connection.
+func asOwnAccount(h http.Handler) http.Handler {
+	findClient := func() (account.ID, error) { return account.Own(), nil }
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), clientKey{}, findClient)))
+	})
+}
+
 // callAs sends a request such as "GET /livez" as an account of this host.
 func callAs(h http.Handler, id account.ID, request, token, body string) *httptest.ResponseRecorder {
 	ctx := context.WithValue(context.Background(), clientKey{}, func() (account.ID, error) {
@@ -107,30 +115,36 @@ func TestStatusNamesMailboxesOnlyToOperators(t *testing.T) {
 	}
 }
 
-func TestEveryAccountOperatesUntilAReloadBringsTheKey(t *testing.T) {
+func TestOnlyRootOperatesUntilAReloadBringsTheKey(t *testing.T) {
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
 	src := goodConfig(t, "")
 	p := newTestProgram(t, src)
 	h := p.adminHandler()
-	want := func(code int, hasAdvice bool) {
+	want := func(id account.ID, code int, text string) {
 		t.Helper()
-		if w := callAs(h, otherAccount, "GET /-/lists", "", ""); w.Code != code {
-			t.Errorf("got %d, want %d", w.Code, code)
-		}
-		if status := callAs(h, otherAccount, "GET /-/status", "", "").Body.String(); strings.Contains(status, `"subject":"admin.users","severity":"advice"`) != hasAdvice {
-			t.Errorf("advice should be %t in %s", hasAdvice, status)
+		if w := callAs(h, id, "GET /-/lists", "", ""); w.Code != code || !strings.Contains(w.Body.String(), text) {
+			t.Errorf("%q: got %d %s, want %d", id, w.Code, w.Body, code)
 		}
 	}
-	want(http.StatusOK, true)
+	want("0", http.StatusOK, "")
+	want(account.Own(), http.StatusOK, "")
+	want(otherAccount, http.StatusForbidden, "These may: root, @sluice-keys, the service's own")
 	text, err := os.ReadFile(src.File)
 	if err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, src.File, strings.Replace(string(text), "admin: {", "admin: {users: [], ", 1))
+	writeFile(t, src.File, strings.Replace(string(text), "admin: {", `admin: {users: ["`+string(otherAccount)+`"], `, 1))
 	if _, err := p.reload(); err != nil {
 		t.Fatal(err)
 	}
-	want(http.StatusForbidden, false)
+	want(otherAccount, http.StatusOK, "")
+}
+
+func TestEveryAccountOperatesInAPod(t *testing.T) {
+	t.Setenv("KUBERNETES_SERVICE_HOST", "192.0.2.1")
+	if w := callAs(newTestProgram(t, goodConfig(t, "")).adminHandler(), unknownAccount, "GET /-/lists", "", ""); w.Code != http.StatusOK {
+		t.Errorf("got %d %s", w.Code, w.Body)
+	}
 }
 
 func TestOperatorTokenWithATenantIsItsAdmin(t *testing.T) {

@@ -44,7 +44,7 @@ func TestControlIsForThisHost(t *testing.T) {
 			r.Header.Set("Origin", c.origin)
 		}
 		w := httptest.NewRecorder()
-		p.adminHandler().ServeHTTP(w, r)
+		asOwnAccount(p.adminHandler()).ServeHTTP(w, r)
 		if w.Code != c.want {
 			t.Errorf("%s %s from %s: %d %s", c.method, c.path, c.from, w.Code, w.Body)
 		}

@@ -129,7 +129,7 @@ func (s *storedSite) ask(request string, texts ...string) string {
 	r, w := httptest.NewRequest(parts[0], "http://localhost/-/api/v1"+parts[1], strings.NewReader(parts[2])), httptest.NewRecorder()
 	r.RemoteAddr = "127.0.0.1:1"
 	r.Header.Set("Content-Type", "application/json")
-	s.adminHandler().ServeHTTP(w, r)
+	asOwnAccount(s.adminHandler()).ServeHTTP(w, r)
 	got := fmt.Sprint(w.Code, " ", w.Body)
 	s.wantIn(request, got, texts...)
 	return got

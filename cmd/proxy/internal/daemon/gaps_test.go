@@ -11,14 +11,14 @@ import (
 
 func TestStatusNamesGapsUntilTheirKeysAreWritten(t *testing.T) {
 	const (
-		base  = "hostname: mx.y.test\nadmin: {users: [root]}\nlisteners: [{address: \":25\"}, {name: out, address: \"127.0.0.1:10026\", relay: true}]\n"
+		base  = "hostname: mx.y.test\nlisteners: [{address: \":25\"}, {name: out, address: \"127.0.0.1:10026\", relay: true}]\n"
 		plain = "routes: [{domains: [Y.test], servers: [{address: \"127.0.0.1:9\"}], tls: none}]\nrelay: {clients: [{name: c, networks: [127.0.0.1/32]}]}\n"
 		firm  = "routes: [{domains: [y.test], tenant: t, servers: [{address: \"127.0.0.1:9\"}], tls: none}]\nrelay: {clients: [{name: c, tenant: t, networks: [127.0.0.1/32]}]}\n"
 		store = "console: {secret: 5e5e5e5e5e5e5e5e0123456789abcdef0123456789abcdef}\nstores: [{name: disk, url: \"file:///var/lib/sluice\"}]\n"
 	)
 	for settings, want := range map[string]string{
 		plain:         "Forwarded Tagged",
-		plain + store: "Forwarded Tagged What",
+		plain + store: "Forwarded Tagged",
 		plain + store + "subject_mark: \"[SPAM]\"\nlearned: {keep: true}\noutgoing: {rules: {outgoing.sender: {off: true}}}": "",
 		plain + store + "subject_mark: \"\"\nlearned: {keep: false}\noutgoing: {rules: {outgoing.sender: {action: reject}}}": "",
 		plain + store + "thresholds: {tag: 0, reject: 15}\nlearned: {online: false}":                                         "Forwarded",

@@ -40,7 +40,7 @@ func sendFolders(t *testing.T, w *LessonWriter) {
 
 func TestLessonOverHTTP(t *testing.T) {
 	p := newTestProgram(t, goodConfig(t, "limits: {max_message: 1MiB}\n"))
-	server := httptest.NewServer(p.adminHandler())
+	server := httptest.NewServer(asOwnAccount(p.adminHandler()))
 	defer server.Close()
 	address := server.Listener.Addr().String()
 	learn := func(o LessonOptions) LessonSummary {
@@ -99,7 +99,7 @@ func TestBrokenLessonTeachesNothing(t *testing.T) {
 		r := httptest.NewRequest(http.MethodPost, "http://127.0.0.1:8025/-/learn"+c.query, strings.NewReader(first+c.rest))
 		r.RemoteAddr = c.from
 		w := httptest.NewRecorder()
-		p.adminHandler().ServeHTTP(w, r)
+		asOwnAccount(p.adminHandler()).ServeHTTP(w, r)
 		if w.Code == http.StatusOK || !strings.Contains(w.Body.String(), c.want) || p.senders.isKnown(p.site.Config(), "firm.test") {
 			t.Errorf("%q: %d %s", c.rest, w.Code, w.Body)
 		}

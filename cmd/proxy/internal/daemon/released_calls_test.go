@@ -82,7 +82,7 @@ func TestReleasedAnswersAreUnderstood(t *testing.T) {
 			r, w := httptest.NewRequest("POST", "http://localhost/-/api/v1"+path, strings.NewReader(c.body)), httptest.NewRecorder()
 			r.RemoteAddr = "127.0.0.1:1"
 			r.Header.Set("Content-Type", "application/json")
-			if p.adminHandler().ServeHTTP(w, r); !strings.Contains(w.Body.String(), c.want) {
+			if asOwnAccount(p.adminHandler()).ServeHTTP(w, r); !strings.Contains(w.Body.String(), c.want) {
 				t.Errorf("%s lacks %s: %s", path, c.want, w.Body)
 			}
 		}

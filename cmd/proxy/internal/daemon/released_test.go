@@ -210,7 +210,7 @@ func callAdmin(p *Proxy, request, cookie string) *httptest.ResponseRecorder {
 	r.RemoteAddr = "127.0.0.1:1"
 	r.Header.Set("Cookie", cookie)
 	w := httptest.NewRecorder()
-	p.adminHandler().ServeHTTP(w, r)
+	asOwnAccount(p.adminHandler()).ServeHTTP(w, r)
 	return w
 }
 

@@ -266,7 +266,7 @@ func TestClientCertificateRenewal(t *testing.T) {
 func TestAdmin(t *testing.T) {
 	src := goodConfig(t, "")
 	p := newTestProgram(t, src)
-	handler := p.adminHandler()
+	handler := asOwnAccount(p.adminHandler())
 	ask := func(method, target, from string, header ...string) (int, string) {
 		r := httptest.NewRequest(method, target, nil)
 		r.RemoteAddr, r.Host = from, "127.0.0.1:8025"

@@ -35,7 +35,7 @@ func TestReportsNeedTheToken(t *testing.T) {
 		r.RemoteAddr = c.from
 		r.Header.Set("Authorization", "Bearer "+c.token)
 		w := httptest.NewRecorder()
-		p.adminHandler().ServeHTTP(w, r)
+		asOwnAccount(p.adminHandler()).ServeHTTP(w, r)
 		if w.Code != c.want {
 			t.Errorf("%s %s from %s: %d %s", c.method, c.path, c.from, w.Code, w.Body)
 		}
@@ -79,7 +79,7 @@ func TestReportsOfOneUser(t *testing.T) {
 		r := httptest.NewRequest(http.MethodPost, "http://127.0.0.1:8025/-/reports?as=spam&by="+url.QueryEscape(by), strings.NewReader(mailOf("a@x.test", "1", lure)))
 		r.RemoteAddr = "127.0.0.1:9"
 		w := httptest.NewRecorder()
-		p.adminHandler().ServeHTTP(w, r)
+		asOwnAccount(p.adminHandler()).ServeHTTP(w, r)
 		var answer Reported
 		if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil {
 			t.Fatalf("by %s: %s", by, w.Body)
