@@ -68,7 +68,7 @@ func TestLanguageModelBySetup(t *testing.T) {
 		}
 		w.run(w.manual.install)
 		w.run(w.manual.move)
-		w.want(w.run("! sluice setup example.test --apply --llm-model bad"+url), "do not use", "Sluice runs in shadow mode")
+		w.want(w.run("! sluice setup example.test --store=nothing --apply --llm-model bad"+url), "do not use", "Sluice runs in shadow mode")
 		w.run(`echo 'llm: {per_day: 99}  # ours' >> /etc/sluice/sluice.yaml; sed -i 's/$/\r/' /etc/sluice/sluice.yaml; cp /etc/sluice/sluice.yaml before`)
 
 		t.Log(w.run(readBlocks(t, "install.md", "## Add a language model")[0]))

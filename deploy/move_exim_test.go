@@ -124,7 +124,7 @@ func moveEximHosts(t *testing.T) {
 	d.run(installExim + readManual(t).install)
 	d.run(`install -m 644 /etc/ssl/certs/ssl-cert-snakeoil.pem /srv/exim4/exim.crt
 		install -m 640 -g Debian-exim /etc/ssl/private/ssl-cert-snakeoil.key /srv/exim4/exim.key`)
-	d.want(d.run("! sluice setup example.test"), "exim.md")
+	d.want(d.run("! sluice setup example.test --store=nothing"), "exim.md")
 	moveHosts(d, mailServer{
 		reset:   "rm -r /etc/exim4; cp -a /srv/exim4 /etc",
 		restart: "systemctl restart exim4; cp -a /etc/exim4 before",
@@ -150,7 +150,7 @@ func followEximGuide(d *debian, _ hostKind) (string, error) {
 	}
 	d.run(`sed -i "s/interfaces=.*/interfaces=''/" ` + eximAnswers)
 	d.answer("umask 022; cat > "+file, settings)
-	plan, err := d.try(readBlocks(d.t, eximGuide, "## 2. Make a plan")[0], "")
+	plan, err := d.try(strings.TrimSpace(readBlocks(d.t, eximGuide, "## 2. Make a plan")[0])+" --store=nothing", "")
 	d.wantFate(toAnn, inMailbox)
 	if err != nil {
 		return plan, err

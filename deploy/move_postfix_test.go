@@ -149,7 +149,7 @@ func movePostfixHosts(t *testing.T) {
 		reset:   "cp /srv/ma*.cf /etc/postfix",
 		restart: "systemctl restart postfix; cp /etc/postfix/ma*.cf /root; (" + showPostfix + ") > before",
 		move: func(d *debian, kind hostKind) (string, error) {
-			plan, err := d.try("sluice setup example.test "+kind.flags, "")
+			plan, err := d.try("sluice setup example.test --store=nothing "+kind.flags, "")
 			if err != nil {
 				d.wantRefusal("sluice setup --apply", kind.says...)
 				return plan, err

@@ -23,7 +23,7 @@ func liveWithoutStore(t *testing.T) (w *week, sent []letter, check func()) {
 		install = "apt install ./old.deb\n"
 	}
 	w.run(install + w.manual.move)
-	w.takeOver(w.run("sluice setup example.test --apply </dev/null"), newBrowser(t, nil))
+	w.takeOver(w.run("sluice setup example.test --store=nothing --apply </dev/null"), newBrowser(t, nil))
 	w.run(`sluice dovecot add; sluice list add block 203.0.113.9`)
 	w.learn()
 	batch := w.makeBatch()

@@ -25,8 +25,8 @@ func TestFirstWeek(t *testing.T) {
 func liveWithDefaults(t *testing.T) {
 	w := beginWeek(t, newDebian(t, reachFar), startInternet(t), "")
 	w.publish(`example.test. TXT "v=spf1 mx -all"`, `mx.example.test. TXT "v=spf1 a -all"`, "1.2.0.192.in-addr.arpa. PTR mx.example.test.")
-	w.run(installEarlier)                                      // releaseFromDigest upgrades it
-	w.want(w.run(w.manual.plan), "installed, not running yet") // clamd has no signatures
+	w.run(installEarlier)                                                                            // releaseFromDigest upgrades it
+	w.want(w.run(strings.TrimSpace(w.manual.plan)+" --store=nothing"), "installed, not running yet") // clamd has no signatures
 	w.run(w.manual.move)
 	printed := w.run(w.manual.apply)
 	w.checkRecordsFit(printed)

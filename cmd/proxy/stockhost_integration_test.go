@@ -225,7 +225,7 @@ func (h *stockHost) setUpSluice() {
 			h.shell(m[1])
 		}
 	}
-	follow(h.shell("sluice setup y.test --clamd=no --spamd=no"))
+	follow(h.shell("sluice setup y.test --store=nothing --clamd=no --spamd=no"))
 	printed := h.shell("sluice setup --apply")
 	h.startSluice()
 	_, sending, _ := strings.Cut(printed, "Let Postfix send through Sluice")

@@ -29,7 +29,7 @@ func writeBySetup(t *testing.T, resolver, server string) string {
 	if err = errors.Join(err, os.MkdirAll(h.Root+"/run/systemd/system", 0o755), os.MkdirAll(h.Root+"/etc/systemd/system/sluice.service", 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	plan, err := setup.NewPlan(t.Context(), h, setup.Answers{Domains: []string{"school.test"}}, true, strings.NewReader(""), io.Discard)
+	plan, err := setup.NewPlan(t.Context(), h, setup.Answers{Domains: []string{"school.test"}, Store: "nothing"}, true, strings.NewReader(""), io.Discard)
 	if err == nil {
 		plan.Force = true // the server also stands for all other domains, so it would relay
 		err = plan.Apply(t.Context(), io.Discard)

@@ -18,7 +18,7 @@ func TestSetupTakesTheAliasesOfOnePerson(t *testing.T) {
 	h.outputs["postmap -s hash:/v"] += "boss@y.test\tlee\nmoved\tann@y.test\n@other.test\tann@y.test\nown@other.test\town@other.test\nvia@y.test\town@other.test\n"
 	h.outputs["postalias -s hash:/a"] = strings.ReplaceAll("@: @\nann.lee: ann\nlee: Ann.Lee\nmoved: cleo\nold: moved\nteam: ann,cleo\nall: team\npostmaster: root\n"+
 		"rt: |/bin/rt\nnull: /dev/null\nlist: :include:/l\nfar: x@far.test\nnear: far\na: b\nb: a\ncleo: cleo\n", ": ", ":\t")
-	h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
+	h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, true, "")
 	want := map[string]string{
 		"info@y.test": "ann@y.test", "boss@y.test": "ann@mx.y.test", "via@y.test": "own@other.test", "moved@mx.y.test": "ann@y.test",
 		"ann.lee@mx.y.test": "ann@mx.y.test", "lee@mx.y.test": "ann@mx.y.test", "old@mx.y.test": "cleo@mx.y.test",
@@ -33,5 +33,5 @@ func TestSetupTakesNoAliasesBesideATableInLDAP(t *testing.T) {
 	h := newHost(t)
 	h.installPostfix("")
 	h.outputs["postconf -x"] += "alias_maps = ldap:/l\n"
-	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "none imported")
+	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, false, ""), "none imported")
 }

@@ -47,7 +47,7 @@ func TestMicrosoftGetsTheJunkRuleAndNoSubjectTag(t *testing.T) {
 	h := newHost(t)
 	const name = "y-test.mail.protection.outlook.com"
 	h.names.Set(t, name+". 60 IN A 127.0.0.1")
-	out := h.mustSetup(Answers{Domains: []string{"y.test"}, Hostname: "mx.y.test", ClearText: yes, Server: strings.Replace(h.server, "127.0.0.1", name, 1)}, true, "")
+	out := h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing, Hostname: "mx.y.test", ClearText: yes, Server: strings.Replace(h.server, "127.0.0.1", name, 1)}, true, "")
 	guide, _ := os.ReadFile("../../../../docs/mail-servers/microsoft-365.md")
 	wantWords(t, out, junkRule)
 	wantWords(t, string(guide), junkRule)
@@ -86,9 +86,9 @@ func TestMailInHomeFoldersIsFound(t *testing.T) {
 			if err := errors.Join(os.Symlink(h.path("/etc"), h.path(of("eve"))), os.MkdirAll(h.path("/var/vmail"), 0o755)); err != nil {
 				t.Fatal(err)
 			}
-			wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "sluice learn "+h.path(c.pattern)+"\n")
+			wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, false, ""), "sluice learn "+h.path(c.pattern)+"\n")
 			for _, typed := range []string{"yes", h.path(c.pattern)} {
-				p, err := NewPlan(t.Context(), &h.Host, Answers{Domains: []string{"y.test"}}, false, strings.NewReader("\n\n\n\n"+typed+"\n"), io.Discard)
+				p, err := NewPlan(t.Context(), &h.Host, Answers{Domains: []string{"y.test"}, Store: storeNothing}, false, strings.NewReader("\n\n\n"+typed+"\n"), io.Discard)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -168,14 +168,14 @@ func TestCertbotThatNeedsNoPortLeavesACMEFree(t *testing.T) {
 	h.write("/etc/letsencrypt/renewal/a.conf", "# authenticator = standalone\nauthenticator = dns-rfc2136\n")
 	h.write("/etc/letsencrypt/renewal/b.conf.bak", "authenticator = standalone\n")
 	a := h.answers()
-	a.ACME = yes
+	a.Store, a.ACME = storeSettings, yes
 	wantWords(t, h.mustSetup(a, false, ""), "from Let's Encrypt")
 }
 
 func TestCertificateOfAKnownCAIsNotPinned(t *testing.T) {
 	h := newHost(t)
 	h.Roots = smtptest.TheCA().Pool()
-	h.mustSetup(Answers{Domains: []string{"y.test"}, Server: h.startFar(&smtptest.Server{TLS: smtptest.TheCA().ServerConfig("mail.y.test")})}, true, "")
+	h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing, Server: h.startFar(&smtptest.Server{TLS: smtptest.TheCA().ServerConfig("mail.y.test")})}, true, "")
 	if r := h.load().Routes[0]; r.TLS != "verify" || r.TLSName != "mail.y.test" || len(r.Pins) > 0 {
 		t.Error(h.snapshot()[ConfigFile])
 	}
@@ -228,7 +228,7 @@ func TestPostfixWithoutIPv6SendsByIPv4(t *testing.T) {
 			}
 			h.installPostfix(h.server + " inet n - y - - smtpd -o " + trustSluice + "\n")
 			h.taken, h.outputs["postconf -Px"] = nil, c.settings
-			h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
+			h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, true, "")
 			if r := h.load().Policy.RelayRoutes(); len(r) != 1 || r[0].SourceAddress.String() != c.want || !r[0].MX {
 				t.Error(h.snapshot()[ConfigFile])
 			}
@@ -269,7 +269,7 @@ func TestWayBack(t *testing.T) {
 }
 
 func TestSubjectsAreKeptOnlyIfWanted(t *testing.T) {
-	for typed, want := range map[string]bool{"": false, "\n\n\n\nyes\n": true} {
+	for typed, want := range map[string]bool{"": false, "\n\n\nyes\n": true} {
 		t.Run(fmt.Sprint(want), func(t *testing.T) {
 			h := newHost(t)
 			wantWords(t, h.mustSetup(h.answers(), false, typed), "--subjects [no]", "privacy.md")
@@ -286,14 +286,15 @@ func TestEnterDoesNotOverruleTheAdvice(t *testing.T) {
 	h.installDovecot("")
 	h.write("/home/ann/Maildir/cur/1", "")
 	const typed = "\n" + "\nmail\n" + "\nno\n" + "\nno\n" + "\n" + "\nyes\n" + "\nyes\n" + "\n" // Enter first, at each question
+	a := Answers{Domains: []string{"y.test"}, Server: h.server}
 	before, sofar := h.snapshot(), ""
 	for line := range strings.Lines(typed) { // Ctrl-D chooses nothing
-		_, err := h.setup(h.answers(), true, sofar)
+		_, err := h.setup(a, true, sofar)
 		wantWords(t, fmt.Sprint(err), "has no answer")
 		sofar += line
 	}
 	h.wantUnchanged(before)
-	h.mustSetup(h.answers(), false, typed)
+	h.mustSetup(a, false, typed)
 	wantWords(t, readAnswers(h.path(answersFile)).formatCommand(),
 		"--operator=postmaster@y.test --store=mail --dns-lists=no --more-dns-lists=no --link-lists=no --acme=no --learn=yes --subjects=yes --dovecot=yes")
 }

@@ -27,7 +27,7 @@ func TestOnlyDomainsThatLeadHereCount(t *testing.T) {
 			h := newHost(t)
 			h.installPostfix("")
 			h.names.Set(t, append(strings.Split(c.zone, ";"), "mx.y.test. A 198.51.100.1", "alias.test. A 198.51.100.1", "far.test. A 203.0.113.25")...)
-			out := fmt.Sprint(h.setup(Answers{Domains: []string{"y.test"}}, false, ""))
+			out := fmt.Sprint(h.setup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, false, ""))
 			if !strings.Contains(out, c.want) || strings.Contains(out, c.never) {
 				t.Errorf("want %q without %q in:\n%s", c.want, c.never, out)
 			}
@@ -44,7 +44,7 @@ func TestSilentDomainsShareOneDeadline(t *testing.T) {
 		h.outputs["postmap -s hash:/v"] += fmt.Sprintf("d%d.lame.test\tOK\n", i)
 	}
 	h.names.Set(t, "y.test. MX 10 mx.y.test.", "lame.test. silent")
-	out := h.mustSetup(Answers{Domains: []string{"y.test"}}, false, "")
+	out := h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, false, "")
 	if wantWords(t, out, "not checked d0.lame.test and 499 more"); strings.Contains(out, "another MX") {
 		t.Error(out)
 	}

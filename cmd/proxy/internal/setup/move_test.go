@@ -52,7 +52,7 @@ func TestPlanSaysWhatChanges(t *testing.T) {
 			h := newHost(t)
 			h.installPostfix(c.services)
 			h.outputs["postconf -Px"] = c.settings
-			out, err := h.setup(Answers{Domains: []string{"y.test"}}, false, "")
+			out, err := h.setup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, false, "")
 			out += fmt.Sprint(err)
 			if wantWords(t, out, c.want); strings.Contains(out, c.never) {
 				t.Errorf("%q is in:\n%s", c.never, out)
@@ -67,7 +67,7 @@ func TestPlanEndsWithTheChanges(t *testing.T) {
 	zone := []string{"y.test. 60 IN MX 10 mx.y.test.", "mx.y.test. 60 IN A 192.0.2.1", "other.test. 60 IN MX 10 alias.y.test.", "alias.y.test. 60 IN A 192.0.2.1",
 		"other.test. 60 IN MX 20 backup.test.", "backup.test. 60 IN A 203.0.113.25"}
 	h.names.Set(t, zone...)
-	a := Answers{Domains: []string{"y.test"}}
+	a := Answers{Domains: []string{"y.test"}, Store: storeNothing}
 	_, end, _ := strings.Cut(h.mustSetup(a, false, ""), "What will change for mail:")
 	changes, _, hasCommands := strings.Cut(end, "Postfix has to leave")
 	if wantWords(t, changes, "another MX: backup.test [203.0.113.25] for other.test.", "cannot be listed", "keep localhost:25"); !hasCommands || strings.Contains(end, "Note:") {
@@ -87,7 +87,7 @@ func TestMilterGetsNoChangedSubject(t *testing.T) {
 	h := newHost(t)
 	h.movePostfix(h.server)
 	h.outputs["postconf -Px"] = "smtp/inet/smtpd_milters = inet:m:1"
-	h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
+	h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, true, "")
 	wantWords(t, h.snapshot()[ConfigFile], `subject_mark: ""`)
 	wantWords(t, h.readReport(), "looks like any other", "sluice dovecot add")
 }
@@ -101,7 +101,7 @@ func TestPostfixKeepsTheAddressOfTheHostsName(t *testing.T) {
 			h.Name = "box"
 			h.write("/etc/hosts", "127.0.0.1 localhost box\n127.0.1.1\tbox.lan Box\n127.0.0.2 box\n127.0.3.1 ads # box\n#127.0.4.1 box\n127.x box\n")
 			h.installPostfix("")
-			wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "keep localhost:25 and "+own+",", own+"/inet=")
+			wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, false, ""), "keep localhost:25 and "+own+",", own+"/inet=")
 			h.movePostfix(h.server)
 			for address := range strings.FieldsSeq(kept) {
 				h.outputs["postconf -M"] += address + " inet n - y - - smtpd -o " + loopbackMark + "\n"
@@ -123,7 +123,7 @@ func TestPortForOtherHostsKeepsItsAddress(t *testing.T) {
 	h.installPostfix("")
 	h.outputs["postconf -M"] = "10.0.0.1:smtp inet n - y - - smtpd\n192.0.2.1:smtp inet n - y - - smtpd\n"
 	h.outputs["postconf -Px"] = "mynetworks = 10.0.0.0/8"
-	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "'192.0.2.1:2525/inet=")
+	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, false, ""), "'192.0.2.1:2525/inet=")
 }
 
 // movePostfix gives the host a Postfix that has left port 25 by the commands of 0.8.0, for the port of a server.
@@ -141,7 +141,7 @@ func TestRefusingServerStopsApplyUnlessForced(t *testing.T) {
 		}
 		return a
 	}}))
-	a, before := Answers{Domains: []string{"y.test"}}, h.snapshot()
+	a, before := Answers{Domains: []string{"y.test"}, Store: storeNothing}, h.snapshot()
 	for range mostRefusals + 1 {
 		_, err := h.setup(a, true, "")
 		wantWords(t, fmt.Sprint(err), "Go away", "--force", "postconf -X master_service_disable")
@@ -159,14 +159,14 @@ func TestRefusingServerStopsApplyUnlessForced(t *testing.T) {
 
 func TestLocalServerThatTrustsSluiceStopsThePlan(t *testing.T) {
 	h := newHost(t)
-	_, err := h.setup(Answers{Domains: []string{"y.test"}, Server: h.startServer(&smtptest.Server{})}, false, "")
+	_, err := h.setup(Answers{Domains: []string{"y.test"}, Store: storeNothing, Server: h.startServer(&smtptest.Server{})}, false, "")
 	wantWords(t, fmt.Sprint(err), "would relay for Sluice", "--force")
 }
 
 func TestHostThatIsSetUpKeepsItsPorts(t *testing.T) {
 	h := newHost(t)
 	h.movePostfix(h.server)
-	h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
+	h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, true, "")
 	before := h.snapshot()
 	h.installPostfix("127.0.0.1:25 inet n - y - - smtpd\n") // a mail stack has restored its files
 	h.outputs["systemctl is-active"], h.PostfixPort = "", 10025
@@ -183,7 +183,7 @@ func TestPortIsSharedOnlyWithPostfixThatCan(t *testing.T) {
 			h := newHost(t)
 			h.installPostfix("")
 			h.outputs[askVersion] = version + "\n"
-			out := h.mustSetup(Answers{Domains: []string{"y.test"}}, false, "")
+			out := h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, false, "")
 			for words, want := range map[string]bool{loopbackMark: shares, "keep localhost:25": shares, "have to use 127.0.0.1:10025": !shares} {
 				if strings.Contains(out, words) != want {
 					t.Errorf("want %q: %v, in:\n%s", words, want, out)
@@ -209,7 +209,7 @@ func TestFailedSharingIsRepaired(t *testing.T) {
 	h.movePostfix(h.server)
 	h.outputs["postconf -M"] += "127.0.0.1:25 inet n - y - - smtpd -o " + loopbackMark + "\n[::1]:25 inet n - y - - smtpd -o " + loopbackMark + "\n"
 	h.outputs["systemctl start"], h.taken = "!failed", []string{":25"}
-	a := Answers{Domains: []string{"y.test"}}
+	a := Answers{Domains: []string{"y.test"}, Store: storeNothing}
 	if _, err := h.setup(a, true, ""); err == nil || !h.has(socketDropInFile) {
 		t.Fatal("no failed start: ", err)
 	}
@@ -231,7 +231,7 @@ func TestRelayhostIsNotProposedWhereItWouldHarm(t *testing.T) {
 			h := newHost(t)
 			h.movePostfix(h.server)
 			h.outputs["postconf -Px"], h.Addresses = setting, append(h.Addresses, netip.MustParseAddr("192.0.2.9"))
-			wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, true, ""), "its mail is not signed")
+			wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, true, ""), "its mail is not signed")
 			wantWords(t, h.snapshot()["/etc/sluice/setup.txt"], "postconf -X relayhost") // the guide shows how to set it by hand
 		})
 	}
@@ -250,7 +250,7 @@ func TestOnlyOurConcurrencyIsSetAndUndone(t *testing.T) {
 			h := newHost(t)
 			h.movePostfix(h.server)
 			h.outputs[askConcurrency] = c.written
-			out := h.mustSetup(Answers{Domains: []string{"y.test"}}, true, "")
+			out := h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, true, "")
 			if wantWords(t, out, "relayhost="); strings.Contains(out, firstConnections+"="+moreWithRelayhost) != c.isSet {
 				t.Error(out)
 			}

@@ -130,7 +130,7 @@ func TestSetupNamesTheProvidersStepBeforeTheMX(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := newHost(t)
 			h.names.Set(t, name+". 60 IN A 127.0.0.1")
-			a := Answers{Domains: []string{"y.test"}, Hostname: "mx.y.test", ClearText: yes, Identity: noIdentity, Server: strings.Replace(h.server, "127.0.0.1", name, 1)}
+			a := Answers{Domains: []string{"y.test"}, Store: storeNothing, Hostname: "mx.y.test", ClearText: yes, Identity: noIdentity, Server: strings.Replace(h.server, "127.0.0.1", name, 1)}
 			plan, out := h.mustSetup(a, false, ""), h.mustSetup(a, true, "")
 			before, _, hasMX := strings.Cut(out, " IN MX ")
 			certain, _, _ := strings.Cut(before, "Note: ") // notes give way on a full screen

@@ -91,7 +91,7 @@ func TestApplyNamesRewritingUntilItEnds(t *testing.T) {
 	h.movePostfix(h.server)
 	h.outputs["postconf -x"] += rewritesByDefault
 	option := h.server + "/inet/" + rewriteClients + "=" + ownClients
-	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, true, ""), option)
+	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, true, ""), option)
 	wantWords(t, h.mustSetup(Answers{}, true, ""), option)
 	h.outputs["postconf -Px"] = option
 	if out := h.mustSetup(Answers{}, true, ""); strings.Contains(out, rewriteClients) {

@@ -177,7 +177,9 @@ func (h *fakeHost) mustSetup(a Answers, apply bool, typed string) string {
 // readReport returns what the last setup has left in its file.
 func (h *fakeHost) readReport() string { return h.snapshot()[reportFile] }
 
-func (h *fakeHost) answers() Answers { return Answers{Domains: []string{"Y.test."}, Server: h.server} }
+func (h *fakeHost) answers() Answers {
+	return Answers{Domains: []string{"Y.test."}, Store: storeNothing, Server: h.server}
+}
 
 func wantWords(t *testing.T, text string, words ...string) {
 	t.Helper()
@@ -201,7 +203,8 @@ func TestPlanThenApplyThenAgain(t *testing.T) {
 	secret := strings.Repeat("5e", 32)
 	h.write(consoleSecret, secret)
 	before := h.snapshot()
-	wantWords(t, h.mustSetup(h.answers(), false, "it@y.test\nperhaps\nmail\nyes\ny\nyes\n"), "want mail, settings or nothing", "mx.y.test", "Left out: DNS list dnswl", "    sluice setup --apply\n")
+	unanswered := Answers{Domains: []string{"Y.test."}, Server: h.server}
+	wantWords(t, h.mustSetup(unanswered, false, "it@y.test\nperhaps\nmail\nyes\ny\nyes\n"), "want mail, settings or nothing", "mx.y.test", "Left out: DNS list dnswl", "    sluice setup --apply\n")
 	before[answersFile] = h.snapshot()[answersFile]
 	h.wantUnchanged(before)
 
@@ -227,13 +230,29 @@ func TestPlanThenApplyThenAgain(t *testing.T) {
 	if ran := strings.Join(h.ran, "\n"); !strings.Contains(ran, "systemctl start") || strings.Contains(ran, "systemctl stop") {
 		t.Error(ran)
 	}
-	wantWords(t, h.mustSetup(h.answers(), false, ""), "This host is set up")
+	wantWords(t, h.mustSetup(unanswered, false, ""), "This host is set up")
 	_, err := h.setup(Answers{Store: storeSettings}, true, "")
 	wantWords(t, fmt.Sprint(err), "overwrites no file")
 	h.wantUnchanged(files)
 }
 
-// Without any answer nothing is stored, and nobody's terms are accepted.
+func TestScriptHasToChooseTheStore(t *testing.T) {
+	h := newHost(t)
+	a := Answers{Domains: []string{"y.test"}, Server: h.server}
+	before := h.snapshot()
+	for _, c := range []struct{ acme, typed string }{{"", ""}, {"", "\n\nno\n"}, {yes, ""}} {
+		a.ACME = c.acme
+		_, err := h.setup(a, true, c.typed)
+		wantWords(t, fmt.Sprint(err), "--store has no answer: want mail, settings or nothing")
+	}
+	h.wantUnchanged(before)
+
+	a.ACME = ""
+	h.mustSetup(a, true, "\nnothing\n")
+	wantWords(t, h.mustSetup(a, true, ""), "stays as it is") // the file has the answer
+}
+
+// Without further answers, nobody's terms are accepted.
 func TestStoreNothing(t *testing.T) {
 	h := newHost(t)
 	h.mustSetup(h.answers(), true, "")
@@ -250,7 +269,7 @@ func TestStoreNothing(t *testing.T) {
 func TestServerOnAnotherHost(t *testing.T) {
 	h := newHost(t)
 	secure := smtptest.TheCA().ServerConfig("far.y.test")
-	a := Answers{Domains: []string{"new.test", "bücher.test"}, Hostname: "mx.y.test", Server: h.startFar(&smtptest.Server{TLS: secure})}
+	a := Answers{Domains: []string{"new.test", "bücher.test"}, Store: storeNothing, Hostname: "mx.y.test", Server: h.startFar(&smtptest.Server{TLS: secure})}
 	wantWords(t, h.mustSetup(a, true, ""), "is pinned", "xn--bcher-kva.test. IN MX 10 mx.y.test.")
 	wantWords(t, h.snapshot()[reportFile], "may ban this host", "PROXY protocol")
 	wantWords(t, h.snapshot()[ConfigFile], "tls: pin", fmt.Sprintf("%x", smtptest.Pin(secure.Certificates[0])))
@@ -258,7 +277,7 @@ func TestServerOnAnotherHost(t *testing.T) {
 
 func TestClearTextOnlyIfAccepted(t *testing.T) {
 	h := newHost(t)
-	h.mustSetup(Answers{Domains: []string{"y.test"}, Server: h.startFar(&smtptest.Server{}), ClearText: yes}, true, "")
+	h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing, Server: h.startFar(&smtptest.Server{}), ClearText: yes}, true, "")
 	wantWords(t, h.snapshot()[ConfigFile], "tls: may")
 }
 
@@ -282,7 +301,7 @@ func (h *fakeHost) installPostfix(more string) {
 func TestPlanForPostfix(t *testing.T) {
 	h := newHost(t)
 	h.installPostfix("127.0.0.1:10025 inet n - n - - smtpd -o content_filter=\n")
-	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}}, false, ""), "y.test, mx.y.test, other.test\n", "Postfix's tables", "2 aliases", "1 address forwards to another domain",
+	wantWords(t, h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, false, ""), "y.test, mx.y.test, other.test\n", "Postfix's tables", "2 aliases", "1 address forwards to another domain",
 		"new mail as it arrives", "virtual_mailbox_domains that cannot be listed",
 		"postconf -Me '127.0.0.1:10035/inet=127.0.0.1:10035 inet n - y - - smtpd -o content_filter=scan -o "+trustSluice+"'\n")
 
@@ -316,10 +335,10 @@ func TestFailuresNameCauseAndRemedyAndLeaveNothing(t *testing.T) {
 			h.taken, h.outputs["ss"] = []string{":25"}, `LISTEN 0 20 127.0.0.1:25 0.0.0.0:* users:(("exim4",pid=7,fd=4))`
 		}, []string{"Port 25 is taken by exim4", "Stop it", "mail-servers/exim.md"}},
 		"Postfix on port 25": {func(h *fakeHost, a *Answers) { h.installPostfix(""); a.Server = "" }, []string{"still belongs to Postfix", "master_service_disable=smtp/inet"}},
-		"port 80":            {func(h *fakeHost, a *Answers) { h.taken, a.ACME = []string{":80"}, yes }, []string{"Port 80 is taken", "--acme=no"}},
+		"port 80":            {func(h *fakeHost, a *Answers) { h.taken, a.Store, a.ACME = []string{":80"}, storeSettings, yes }, []string{"Port 80 is taken", "--acme=no"}},
 		"certbot": {func(h *fakeHost, a *Answers) {
 			h.write("/etc/letsencrypt/renewal/mail.y.test.conf", "[renewalparams]\r\nauthenticator = standalone\r\n")
-			a.ACME = yes
+			a.Store, a.ACME = storeSettings, yes
 		}, []string{"certbot renews mail.y.test at port 80", "#from-certbot"}},
 		"nothing to learn":      {func(_ *fakeHost, a *Answers) { a.Learn = yes }, []string{"No mail was found", "--learn=no"}},
 		"ACME and no store":     {func(_ *fakeHost, a *Answers) { a.Store, a.ACME = storeNothing, yes }, []string{"--store=settings"}},

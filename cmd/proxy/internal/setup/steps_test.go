@@ -91,7 +91,7 @@ func TestStepsFollowAnInterruptedLearning(t *testing.T) {
 
 func TestChangesStandAboveEveryMove(t *testing.T) {
 	h := newHost(t)
-	a := Answers{Domains: []string{"y.test"}}
+	a := Answers{Domains: []string{"y.test"}, Store: storeNothing}
 	check := func(apply, isNew bool) {
 		t.Helper()
 		h.installPostfix("")
