@@ -249,14 +249,18 @@ func (metricsCommand) Run(a *app) error   { return a.print(daemon.MetricsReferen
 func (rulesCommand) Run(a *app) error     { return a.print(assemble.RulesReference()) }
 func (gtubeCommand) Run(a *app) error     { return a.print(literal.GTUBE() + "\n") }
 
-// printNotes names those who have rights in tenants because of the top level, where mail text goes, a Postfix that rewrites
-// headers, and the settings that are not in force. These are notes and no warnings: they may well be meant, and then nothing
-// could end them for --strict.
+// printNotes names those who have rights in tenants because of the top level, where mail text goes, harmful settings of this
+// host's mail servers, and the settings that are not in force. These are notes and no warnings: they may well be meant, and
+// then nothing could end them for --strict.
 func (c *checkConfigCommand) printNotes(a *app, l *assemble.Loaded, warnings config.Problems) error {
 	notes := l.ListNotes()
-	// This does not wait for --connect, as each upgrade begins with the plain command.
-	for _, text := range setup.CheckRewriting(a.ctx, setup.ThisHost(), l.Policy.Routes()) {
+	// These do not wait for --connect, as each upgrade begins with the plain command.
+	host := setup.ThisHost()
+	for _, text := range setup.CheckRewriting(a.ctx, host, l.Policy.Routes()) {
 		notes = append(notes, l.ProblemAt("routes", text, true))
+	}
+	for _, text := range setup.CheckRelayhost(a.ctx, host, l.Listeners) {
+		notes = append(notes, l.ProblemAt("relay", text, true))
 	}
 	for _, note := range append(notes, l.Locate(l.Review(l.Policy).List(), warnings, assemble.MostNotes)...) {
 		if !c.JSON {

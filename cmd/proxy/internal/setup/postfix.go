@@ -34,6 +34,11 @@ type postfix struct {
 
 var domainSettings = []string{"mydestination", "virtual_mailbox_domains", "virtual_alias_domains", "relay_domains"}
 
+// canReadPostfix spares a command the second for which postconf pauses before it fails.
+func (h *Host) canReadPostfix() bool {
+	return h.canRead("/etc/postfix/main.cf") && h.canRead("/etc/postfix/master.cf")
+}
+
 // readPostfixSettings reads main.cf and master.cf. It returns nil if this host has no Postfix with a configuration.
 func readPostfixSettings(ctx context.Context, h *Host) *postfix {
 	out, err := h.Run(ctx, nil, "postconf", "-x")

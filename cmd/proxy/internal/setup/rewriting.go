@@ -66,8 +66,8 @@ func (s service) listensAt(address string) bool {
 // CheckRewriting returns a note for each port at which the Postfix of this host rewrites the header of the routes' mail.
 func CheckRewriting(ctx context.Context, h *Host, routes []*policy.Route) (notes []string) {
 	readOnce := sync.OnceValue(func() *postfix { // only if a route leads to this host
-		if !h.canRead("/etc/postfix/main.cf") || !h.canRead("/etc/postfix/master.cf") {
-			return nil // postconf would pause for a second before it fails
+		if !h.canReadPostfix() {
+			return nil
 		}
 		return readPostfixSettings(ctx, h)
 	})
