@@ -57,6 +57,7 @@ func moveAsSystemUser(t *testing.T, files string) {
 	const upload = "From: a@x.test\r\nSubject: Pills\r\n\r\nCheap.\r\n"
 	d.imap("cleo", "CREATE Junk", fmt.Sprintf("APPEND Junk {%d+}\r\n%s", len(upload), upload))
 	admin.want("spam by cleo; ")
+	checkOnlyDovecotReports(d, admin, thereAndBack)
 
 	const many = 300
 	for i := range many {
@@ -86,6 +87,28 @@ func moveAsSystemUser(t *testing.T, files string) {
 	d.run("apt purge sluice")
 	d.wantDovecot(before)
 	d.imap("ann", thereAndBack...)
+}
+
+// checkOnlyDovecotReports goes back to the socket of 0.12.0, which every account could use, and renews it.
+func checkOnlyDovecotReports(d *debian, admin *fakeAdmin, thereAndBack []string) {
+	const mayWrite = "runuser -u %s -- test -w /run/dovecot/sluice-report"
+	wantClosed := func() {
+		await(d.t, "a socket that is closed to other accounts", func() bool {
+			_, err := d.try("test -S /run/dovecot/sluice-report; "+fmt.Sprintf("if "+mayWrite+" || "+mayWrite+"; then false; fi", "www-data", "cleo"), "")
+			return err == nil
+		})
+	}
+	wantClosed()
+	d.run(`sed -i 's/mode = 0660/mode = 0666/; /group = /d' /etc/dovecot/sluice/dovecot.conf; systemctl restart dovecot`)
+	d.imap("ann", thereAndBack...)
+	admin.want("spam by ann; ham by ann; ")
+	d.run(fmt.Sprintf(mayWrite, "www-data"))
+	d.want(d.run("sluice check-config /usr/share/sluice/sluice.yaml"), "note: Every account", "sluice dovecot add")
+
+	d.want(d.run("sluice dovecot add"), "is rewritten")
+	wantClosed()
+	d.imap("ann", thereAndBack...)
+	admin.want("spam by ann; ham by ann; ")
 }
 
 // checkFaultsMakeMailWait renews the file of 0.10.0 while doveconf fails, and then lets dovecot-lda fail in several ways.

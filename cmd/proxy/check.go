@@ -262,6 +262,9 @@ func (c *checkConfigCommand) printNotes(a *app, l *assemble.Loaded, warnings con
 	for _, text := range setup.CheckRelayhost(a.ctx, host, l.Listeners) {
 		notes = append(notes, l.ProblemAt("relay", text, true))
 	}
+	for _, text := range setup.CheckDovecot(host) {
+		notes = append(notes, l.ProblemAt("reports", text, true))
+	}
 	for _, note := range append(notes, l.Locate(l.Review(l.Policy).List(), warnings, assemble.MostNotes)...) {
 		if !c.JSON {
 			fmt.Fprintln(a.stdout, assemble.FormatNote(note))

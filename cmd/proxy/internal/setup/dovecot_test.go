@@ -10,15 +10,18 @@ import (
 	"testing"
 )
 
+const askGroups, usualGroups = "doveconf default_internal_group", "default_internal_group = dovecot\nservice/imap/extra_groups = $default_internal_group\n"
+
 // installDovecot gives the host a 2.3 with these settings. TestDovecot in deploy has a real one.
 func (h *fakeHost) installDovecot(settings string) {
 	for _, name := range []string{dovecotMain, "/etc/dovecot/conf.d/10-mail.conf", "/usr/bin/sievec"} {
 		h.write(name, "")
 	}
 	h.outputs["dovecot --version"], h.outputs["doveconf"] = "2.3.19.1 (9b53102964)\n", settings
+	h.outputs[askGroups] = usualGroups
 	h.Run = func(ctx context.Context, as *syscall.Credential, program string, args ...string) (string, error) {
 		ours, err := os.ReadFile(h.path(dovecotFolder + "/dovecot.conf"))
-		if program != "doveconf" || err != nil {
+		if program != "doveconf" || err != nil || args[0] == "default_internal_group" {
 			return h.run(ctx, as, program, args...)
 		}
 		later, err := h.run(ctx, as, "then doveconf")
@@ -70,7 +73,10 @@ func TestFailuresLeaveDovecotAsItWas(t *testing.T) {
 		"reported twice":            func(h *fakeHost) { h.write(pastedReports, "") },
 		"Unknown setting":           func(h *fakeHost) { h.outputs["then doveconf"] = "!Unknown setting" },
 		"would lack sieve_imap":     func(h *fakeHost) { h.outputs["then doveconf"] = "sieve_plugins = other\n" },
-		"validation failed":         func(h *fakeHost) { h.outputs["sievec"] = "!validation failed" },
+		"lack the group dovecot": func(h *fakeHost) {
+			h.outputs[askGroups] = strings.Replace(usualGroups, "$default_internal_group", "dovecot2", 1)
+		},
+		"validation failed": func(h *fakeHost) { h.outputs["sievec"] = "!validation failed" },
 	} {
 		t.Run(want, func(t *testing.T) {
 			h := newHost(t)
@@ -147,4 +153,30 @@ func TestAddingAgainRenewsOnlyTheDeliveryCommand(t *testing.T) {
 	h.wantUnchanged(renewed)
 	h.write(deliveryFile, strings.Replace(released, " -f", ` -m "$$EXTENSION" -f`, 1))
 	wantWords(t, run(AddDovecot), "still bounces mail")
+}
+
+func TestAddingAgainClosesTheSocket(t *testing.T) {
+	const closed = "mode = 0660\n    group = dovecot\n"
+	h := newHost(t)
+	h.installDovecot("")
+	add := func() string { return fmt.Sprint(AddDovecot(t.Context(), &h.Host, io.Discard)) }
+	wantWords(t, add(), "<nil>")
+	fresh := h.snapshot()
+	wantWords(t, fresh[dovecotSettings], closed)
+	if notes := CheckDovecot(&h.Host); notes != nil {
+		t.Error(notes)
+	}
+
+	h.write(dovecotSettings, strings.Replace(fresh[dovecotSettings][11:], closed, "mode = 0666\n", 1))
+	released := h.snapshot()
+	wantWords(t, fmt.Sprint(CheckDovecot(&h.Host)), "sluice dovecot add")
+	h.outputs[askGroups] = "default_internal_group = dovecot\nservice imap {\n  extra_groups = mail\n}\n"
+	wantWords(t, add(), "lack the group dovecot") // closing it would end the reports
+	h.wantUnchanged(released)
+
+	h.outputs[askGroups] = strings.Replace(h.outputs[askGroups], "mail", "mail dovecot", 1)
+	h.ran = nil
+	wantWords(t, add(), "<nil>")
+	wantWords(t, strings.Join(h.ran, "\n"), reloadDovecot)
+	h.wantUnchanged(fresh)
 }
