@@ -58,9 +58,6 @@ func (c *Addition) draftStore(ctx context.Context, text string, conf *assemble.L
 	if text, err = appendItem(text, listItem{"stores", "", fmt.Sprintf("{name: disk, url: %q}", "file://"+h.path(stateFolder))}); err != nil {
 		return "", err
 	}
-	if text, err = addSetting(text, "learned", setting{"keep", "true"}); err != nil {
-		return "", err
-	}
 	return addSetting(text, "reports", setting{"keep", "7d"})
 }
 

@@ -77,7 +77,7 @@ func TestAnotherStoreOnlyGetsTheVault(t *testing.T) {
 	h := newHostWithoutStore(t, "greylist:", "stores: [{name: ours, url: \"file:///srv/ours\"}]\ngreylist:")
 	wantWords(t, h.addStore(storeSettings, true), "Nothing to add")
 	out := h.addStore(storeMail, true)
-	if l := h.load(); len(l.Stores) != 1 || l.Stores[0].Name != "ours" || !l.HasVault() || l.Learned.Keep || h.has(stateDropIn) {
+	if l := h.load(); len(l.Stores) != 1 || l.Stores[0].Name != "ours" || !l.HasVault() || h.has(stateDropIn) {
 		t.Error(out, h.snapshot()[ConfigFile])
 	}
 }
