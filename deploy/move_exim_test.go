@@ -74,7 +74,7 @@ maildir:
 var (
 	toUnknown = probe{to: "gone@example.test", alone: bounces}
 	// The guide sends such programs to port 587.
-	relayedAt25 = probe{to: "kim@far.test", swaks: "--server 127.0.0.1", alone: atFar, behind: waits, protected: bounces,
+	relayedAt25 = probe{to: "kim@far.test", swaks: "--server 127.0.0.1", alone: atFar, behind: waits,
 		inPlan: "can no longer relay at port 25", inStatus: "127.0.0.1"}
 	relayedAt587 = probe{to: "kim@far.test", swaks: "--server localhost:587", alone: atFar}
 )

@@ -53,9 +53,9 @@ var postfixHosts = []hostKind{
 		name: "domains in a database, subdomains, and other hosts that relay",
 		prepare: `echo '/^(kim@)?customer[.]test$/ ann@example.test' > /etc/postfix/virtual
 			postconf -e virtual_alias_maps=regexp:/etc/postfix/virtual relay_domains=lists.test 'relay_transport=relay:[192.0.2.2]' 'mynetworks=127.0.0.0/8 198.18.200.0/24 10.9.0.0/24'`,
-		probes: []probe{{to: "kim@customer.test", alone: inMailbox, behind: waits, protected: bounces, inPlan: "virtual_alias_domains", inStatus: "customer.test"},
+		probes: []probe{{to: "kim@customer.test", alone: inMailbox, behind: waits, inPlan: "virtual_alias_domains", inStatus: "customer.test"},
 			{to: "kim@old.lists.test", alone: atFar},
-			{to: "kim@far.test", client: "198.18.200.1", alone: atFar, behind: waits, protected: bounces, inPlan: "198.18.200.0/24", inStatus: "198.18.200.1"},
+			{to: "kim@far.test", client: "198.18.200.1", alone: atFar, behind: waits, inPlan: "198.18.200.0/24", inStatus: "198.18.200.1"},
 			{to: "kim@far.test", client: "10.9.0.2", alone: atFar, behind: waits}},
 		says: []string{"virtual_alias_domains", "198.18.200.0/24", "postconf -Me '2525/inet="},
 	},
@@ -165,7 +165,7 @@ func movePostfixHosts(t *testing.T) {
 	}
 	byHand := bySetup
 	byHand.move = configureByHand
-	probes := []probe{toAnn, {to: localProgram.to, swaks: localProgram.swaks, alone: atFar, behind: waits, protected: bounces, inStatus: "127.0.0.1"}}
+	probes := []probe{toAnn, {to: localProgram.to, swaks: localProgram.swaks, alone: atFar, behind: waits, inStatus: "127.0.0.1"}}
 
 	installArchive(d)
 	moveHosts(d, byHand, []hostKind{{name: "without a package", probes: probes}})
@@ -276,7 +276,7 @@ func checkSharedPort(d *debian) {
 	check()
 	d.want(d.run("cat /run/before-postfix"), "451 4.7.1 Relay denied")
 	await(d.t, "the attempt in the log", func() bool { return strings.Contains(d.run("journalctl -b -t sluice -o cat"), `"smtp.relay"`) })
-	d.wantFate(probe{to: "kim@far.test"}, bounces)
+	d.wantFate(probe{to: "kim@far.test"}, waits)
 	d.run("rm " + dropIn + "; systemctl daemon-reload")
 
 	d.run("cp ma*.cf /etc/postfix; systemctl restart postfix") // as the upgrade of a mail stack does

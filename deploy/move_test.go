@@ -45,7 +45,7 @@ type probe struct {
 	behind    fate // in shadow mode; "": the same
 	protected fate // with protection on; "": as in shadow mode
 
-	inPlan, inStatus string // how these name mail that arrived without Sluice, and bounces with protection on
+	inPlan, inStatus string // how these name mail that arrived without Sluice, and no longer does
 }
 
 // A hostKind is a row of TestMove.
@@ -97,7 +97,7 @@ func moveHosts(d *debian, server mailServer, kinds []hostKind) {
 			}
 			d.run(readManual(d.t).protect)
 			sendAll("with protection on", func(p probe) fate { return cmp.Or(p.protected, p.behind, p.alone) })
-			d.wantBouncesNamed(kind.probes, printed)
+			d.wantRefusalsNamed(kind.probes, printed)
 			if kind.last != nil {
 				kind.last(d)
 			}
@@ -108,20 +108,20 @@ func moveHosts(d *debian, server mailServer, kinds []hostKind) {
 	}
 }
 
-// wantBouncesNamed sees that both the plan and the status name the mail that bounces only because of Sluice.
-func (d *debian) wantBouncesNamed(probes []probe, plan string) {
+// wantRefusalsNamed sees that both the plan and the status name the mail that Sluice keeps from arriving.
+func (d *debian) wantRefusalsNamed(probes []probe, plan string) {
 	d.t.Helper()
 	changes := regexp.MustCompile(`What will change for mail:\n(.+\n)+`).FindString(plan)
 	for _, p := range probes {
-		if p.alone == bounces || cmp.Or(p.protected, p.behind) != bounces {
+		if p.inStatus == "" {
 			continue
 		}
-		if p.inStatus == "" || plan != "" && (p.inPlan == "" || !strings.Contains(changes, p.inPlan)) {
-			d.t.Errorf("%+v bounces without a warning:\n%s", p, plan)
+		if plan != "" && (p.inPlan == "" || !strings.Contains(changes, p.inPlan)) {
+			d.t.Errorf("%+v waits without a warning:\n%s", p, plan)
 		}
 		await(d.t, p.inStatus+" in the status", func() bool {
 			status, _ := d.try("sluice status", "") // it fails for any warning
-			return strings.Contains(strings.Join(strings.Fields(status), " "), p.inStatus+" (mail bounces)")
+			return strings.Contains(status, p.inStatus)
 		})
 	}
 }

@@ -27,7 +27,7 @@ var changedSettings = []struct {
 	{"smtpd_sasl_auth_enable", regexp.MustCompile(`(?i)yes`), false, "Sluice offers no login at port 25. Clients on other hosts that log in there have to use port 587."},
 	{"", regexp.MustCompile(`permit_tls_\w*clientcerts|check_ccert_access`), false, "Sluice cannot pass on a client's certificate. Clients that rely on theirs need another port."},
 	{"", regexp.MustCompile(anyInterface), false, "Behind Sluice that permits every client, so the checks after it end. Write permit_mynetworks in its place."},
-	{"", regexp.MustCompile(`permit_mx_backup`), false, `Name the domains for which this host is a backup MX after "sluice setup". Mail for others waits in shadow mode, and is rejected after it.`},
+	{"", regexp.MustCompile(`permit_mx_backup`), false, `Name the domains for which this host is a backup MX after "sluice setup". Mail for others waits at its sender.`},
 	{"", regexp.MustCompile(`reject_unknown_reverse_client_hostname`), false, `That ends now. To have Sluice do it, write "rules: {connection.ptr_missing: {action: reject}}".`},
 	{"", regexp.MustCompile(`check_reverse_client_hostname_\w*access`), false, "That check will see only names that lead back to the client's address."},
 	{"", regexp.MustCompile(plaintextRule), false, "Postfix will take all mail from Sluice for encrypted. For a rule in Sluice, see " + manual.Folder + "/policy.md#rules-of-your-own."},
@@ -66,7 +66,7 @@ func (p *Plan) surveyPostfix(ctx context.Context) {
 		p.server.TLS = "may"
 	}
 	if len(pf.unlisted) > 0 {
-		p.changef("Postfix has a table in %s that cannot be listed. Mail for its other domains waits in shadow mode, and is rejected after it. "+
+		p.changef("Postfix has a table in %s that cannot be listed. Mail for its other domains waits at its sender. "+
 			"Name them after \"sluice setup\", or export the table as in %s/mail-servers/domains.md.", strings.Join(pf.unlisted, " and "), manual.Folder)
 	}
 	p.surveyServices()
@@ -142,7 +142,7 @@ func (p *Plan) surveyNetworks() {
 	host, _ := p.postfix.findFront().splitAddress() // its options may be safe only there
 	address := strings.TrimPrefix(net.JoinHostPort(host, fmt.Sprint(port)), ":")
 	command := p.postfix.findReceiver().formatCopy(address, "smtpd_client_restrictions=permit_mynetworks,reject")
-	p.changef("Postfix has %s in mynetworks. Sluice does not relay for these clients: such mail waits in shadow mode, and waits or bounces after it. "+
+	p.changef("Postfix has %s in mynetworks. Sluice does not relay for these clients: such mail waits until they give up. "+
 		"If they relay, or name recipients without a domain, first point them to a port of their own:\n%s", strings.Join(others, ", "), strings.TrimRight(formatCommands(command, "postfix reload"), "\n"))
 }
 
