@@ -141,9 +141,6 @@ func (l *File) isSet(path string) bool {
 	return set
 }
 
-// HasLearnedKeep reports whether any source has set learned.keep, also to false.
-func (l *File) HasLearnedKeep() bool { return l.isSet("learned.keep") }
-
 // HasMemoryLimit reports whether any source has set limits.memory, also to its default.
 func (l *File) HasMemoryLimit() bool { return l.isSet("limits.memory") }
 
