@@ -129,7 +129,7 @@ func (s *composeSite) startWithoutDisk() {
 	l := s.send("ann", "", "250")
 	awaitFile(s.t, hostRoot+"/home/ann", l.subject, "[198.18.1.1])\n\tby mx.example.test (Postfix)")
 	s.send("bob%far.test", "", "5")
-	s.run("! swaks -tls --server 127.0.0.1 --from ann@example.test --to bob@far.test", `RCPT.*\n<~\* +451 4\.7\.1 Relay denied`) // it comes from the gateway
+	s.run("! swaks -tls --server 127.0.0.1 --from ann@example.test --to bob@far.test", `RCPT.*\n<~\* +451 4\.7\.1 Relay denied`)
 	s.run("ss -ltn", `127\.0\.0\.1:8026`)
 	s.run("SMTP_ADDRESS= docker compose config", `0\.0\.0\.0`) // as for Docker
 	s.run(`id=$(podman ps -q); podman healthcheck run $id; test -z "$(podman volume ls -q)"
@@ -182,7 +182,7 @@ func (s *composeSite) waitForServer() {
 	s.run("iptables -D INPUT 1")
 	s.await(inContainer+"healthcheck", "")
 	s.send("ann", s.run(inContainer+"gtube"), "550 5.7.1")
-	s.run("! swaks -tls --server 127.0.0.1 --from ann@example.test --to bob@far.test", `RCPT.*\n<~\* +550 5\.7\.1 Relay denied`)
+	s.run("! swaks -tls --server 127.0.0.1 --from ann@example.test --to bob@far.test", `RCPT.*\n<~\* +451 4\.7\.1 Relay denied`)
 }
 
 func (s *composeSite) addChoices() {

@@ -115,7 +115,7 @@ user_rules: [{name: old, when: 'header("subject") matches "^old"', action: rejec
 	s.awaitPage(all+"?edit=old", "matches &#34;^old&#34;</textarea>", true)
 	s.press("operator", all, 200, "Saved", "setting", "rule", "edit", "yes", "name", "old", "when", `header("subject") matches "^older"`, "action", "reject")
 
-	s.send("550", "a@x.test", "ann@new.test", "", "")
+	s.send("451 4.7.1 Relay", "a@x.test", "ann@new.test", "", "")
 	s.press("operator", "/domains/new.test", 200, "Mail for this domain is accepted")
 	s.press("operator", "/settings/new.test", 400, "STARTTLS", "setting", "servers", "tls", "verify")
 	for range 2 {
@@ -132,7 +132,7 @@ user_rules: [{name: old, when: 'header("subject") matches "^old"', action: rejec
 		s.awaitPage("/settings/tenant:?section=domains", "/domains/new.test", true)
 	}
 	s.press("operator", "/domains/new.test", 200, "Settings", "do", "remove", "domain", "new.test")
-	s.send("550", "a@x.test", "ann@new.test", "", "")
+	s.send("451 4.7.1 Relay", "a@x.test", "ann@new.test", "", "")
 }
 
 func TestFormsOfCustomers(t *testing.T) {

@@ -105,7 +105,7 @@ func TestProvisionedTenant(t *testing.T) {
 		g := &together{t: t, members: []member{{smtp: s.smtp}}}
 		g.wantReply(want, 0, "a@x.test", "sue@shop.test", subject)
 	}
-	send("too early", "550 ")
+	send("too early", "451 4.7.1 Relay")
 	s.operate(`PUT /tenants/shop {"domains": ["shop.test"], "servers": ["`+smtptest.FreeAddr(t)+`"]}`, "400 ")
 	s.operate(`PUT /tenants/shop {"domains": ["shop.test"], "servers": ["`+theirs.Addr()+`"], "admins": ["it@shop.test"]}`, "200 ")
 	s.operate(`PATCH /settings/shop.test {"servers": ["`+smtptest.FreeAddr(t)+`"]}`, "400 ")
@@ -130,7 +130,7 @@ func TestProvisionedTenant(t *testing.T) {
 		smtptest.Await(t, patience, "the mail of "+address, func() bool { n := s.countRows(address); return n[0] >= 2 && n[1] == 1 && n[2] == 1 })
 	}
 	s.operate("DELETE /tenants/shop", "200 ")
-	send("too late", "550 ")
+	send("too late", "451 4.7.1 Relay")
 	s.operate(`PUT /tenants/heir {"domains": ["shop.test"], "admins": ["it@shop.test"]}`, "200 ")
 	for _, address := range []string{"sue@shop.test", "it@shop.test"} {
 		if n := s.countRows(address); n != [3]int{} {
@@ -162,10 +162,10 @@ func (g *together) provisionTenant() {
 	own.awaitAll()
 	const from = "a@x.test"
 	own.api(0, "PUT /tenants/shop", `{"domains": ["shop.test"]}`, nil)
-	own.awaitReply("451 ", 1, from, "sue@shop.test", "our offer")
+	own.awaitReply("451 4.7.1 [", 1, from, "sue@shop.test", "our offer")
 	own.awaitHeld(0, "sue@shop.test", 1)
 	own.api(1, "DELETE /tenants/shop", "", nil)
-	own.awaitReply("550 ", 0, from, "sue@shop.test", "hello")
+	own.awaitReply("451 4.7.1 Relay", 0, from, "sue@shop.test", "hello")
 	own.api(0, "PUT /tenants/heir", `{"domains": ["shop.test"]}`, nil)
 	own.awaitHeld(0, "sue@shop.test", 0)
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/emersion/go-msgauth/authres"
@@ -206,6 +207,10 @@ func TestOwnDomain(t *testing.T) {
 
 // Mail in the recipient's own name waits while its DMARC record is unknown, but not for a dead SPF record.
 func TestOwnDomainUnchecked(t *testing.T) {
+	synctest.Test(t, testOwnDomainUnchecked)
+}
+
+func testOwnDomainUnchecked(t *testing.T) {
 	z := world()
 	z.records["silent.test TXT"] = z.records["plain.test TXT"]
 	for _, c := range []struct {

@@ -74,7 +74,7 @@ func demoMails() []demoMail {
 			note: "quarantined; Ann may want it"},
 		{name: "unknown user", to: "nobody@example.test", body: "\r\nHello.\r\n", sender: "550",
 			note: "the server's own answer, at RCPT"},
-		{name: "not our domain", by: demoSender, to: "demo@elsewhere.test", body: "\r\nHello.\r\n", sender: "550",
+		{name: "not our domain", by: demoSender, to: "demo@elsewhere.test", body: "\r\nHello.\r\n", sender: "451",
 			note: "no open relay"},
 		{name: "sender hangs up", to: "demo@example.test", body: "\r\n" + large, cut: true, sender: "(gone)",
 			note: "half a message is never delivered"},
