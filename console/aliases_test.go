@@ -13,7 +13,7 @@ func TestRemovedAliasesAreNamed(t *testing.T) {
 		patch + `{"aliases": {"new@shop.test": "kim@shop.test"}}`:              both,
 		patch + `{"aliases": {"info@shop.test": null}}`:                        desk,
 		patch + `{"aliases": {}}`:                                              both,
-		patch + `{"aliases": null}`:                                            both,
+		patch + `{"aliases": null}`:                                            "",
 		`PUT /tenants/shop {"aliases": {"new@shop.test": "kim@shop.test"}}`:    both,
 		patch + `{"aliases": {"Info@shop.test": "ann@shop.test"}}`:             desk,
 		patch + `{"aliases": {` + two + `, "new@shop.test": "kim@shop.test"}}`: "",
@@ -41,6 +41,6 @@ func TestAliasOfTheFileIsNotSaidToBeRemoved(t *testing.T) {
 	ops := w.as("operator", "")
 	ops.want(200, `PATCH /settings/tenant:school {"aliases": {"info@school.test": "ann@school.test", "desk@school.test": "ann@school.test"}}`)
 	ops.want(409, `PATCH /settings/tenant:school {"aliases": {}}`, "remove the alias desk@school.test.")
-	ops.want(200, `PATCH /settings/tenant:school {"aliases": {"info@school.test": "tom@school.test", "desk@school.test": null}}`)
+	ops.want(200, `PATCH /settings/tenant:school {"aliases": {"info@school.test": "tom@school.test", "Desk@School.test": null}}`)
 	ops.want(409, `PATCH /settings/tenant:school {"aliases": {}}`, "remove the alias info@school.test.") // its mail would go elsewhere
 }

@@ -81,7 +81,7 @@ func TestACallDeletesOnlyWhatItNames(t *testing.T) {
 	for _, c := range []struct{ call, body, lost string }{
 		{"PATCH " + settings, `{"aliases": {"b@shop.test": "kim@shop.test"}}`, "the alias a@shop.test."},
 		{"PATCH " + settings, `{"aliases": {"b@shop.test": null}}`, "the alias a@shop.test."},
-		{"PATCH " + settings, `{"aliases": null}`, "the alias a@shop.test."},
+		{"PATCH " + settings, `{"aliases": {}}`, "the alias a@shop.test."},
 		{"PATCH /settings/outlet.test", `{"aliases": {}}`, "the alias c@outlet.test."},
 		{"PATCH " + settings, `{"domains": ["shop.test"]}`, "the domain outlet.test."},
 		{"PUT /tenants/shop", `{"domains": null}`, "the domain outlet.test"},

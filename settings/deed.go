@@ -29,6 +29,8 @@ type deed struct {
 	Further bool `json:"further,omitempty"`
 	// Apart is true if the address has Left as a mailbox, and so is not joined. Versions up to 0.10.0 did not note it.
 	Apart bool `json:"apart,omitempty"`
+	// WithList is true if the address has Left as its whole list was given up, which does not say that its holder has gone.
+	WithList bool `json:"with_list,omitempty"`
 	// Renamed is for a further address that was a mailbox. Versions up to 0.4.0 did not note it.
 	Renamed *newName `json:"renamed,omitempty"`
 	// Away is true if the address was a mailbox, and leads or led to a colleague since.
@@ -374,7 +376,7 @@ func (b *Book) findRemoval(tenant string, m policy.Mailbox) int64 {
 			break
 		}
 		address := string(m.AppendAddress(nil))
-		if b.hasRemoved(tenant, address) {
+		if b.hasRemoved(tenant, address) && !b.deeds.of(address).WithList {
 			removal, _ := b.single(address, deedNumber)
 			return removal.version.time
 		}

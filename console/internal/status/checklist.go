@@ -234,7 +234,7 @@ func describeBackup(configFile string) backend.Check {
 	return check
 }
 
-// listUnrouted returns a line for each kind of mail that waits now, and bounces once protection is on.
+// listUnrouted returns a line for each kind of mail that waits for want of a route.
 func listUnrouted(status web.Status, now backend.Installation) (all []backend.Check) {
 	for _, p := range status.Problems {
 		isUnrouted := p.Code == problem.MailUnrouted || p.Code == problem.RouteLost

@@ -48,7 +48,7 @@ func (p *Person) TokenMaker() string {
 
 // findMaker reports whether a token works, and returns the mailbox that its maker has now, or "" if it lasts.
 func (c *Rights) findMaker(tenant string, t provision.Token) (mailbox string, works bool) {
-	if t.IsLasting || !IsMailbox(t.MadeBy) {
+	if t.IsLasting || !IsMailbox(t.MadeBy) || c.PersonAt(t.MadeBy).All { // an operator has that role by her address alone
 		return "", true
 	}
 	// The token is hers as mail of that time is: it follows a rename, and no later holder of the address has it.
@@ -60,7 +60,7 @@ func (c *Rights) findMaker(tenant string, t provision.Token) (mailbox string, wo
 }
 
 func describeEnd(t provision.Token) string {
-	return fmt.Sprintf("The token %s has ended, as the person who made it (%s) is no longer an admin of its tenant. "+
+	return fmt.Sprintf("The token %s has ended, as the person who made it is no longer an admin of its tenant as %s. "+
 		"An admin can renew or revoke it under Settings, Advanced.", t.Name, t.MadeBy)
 }
 

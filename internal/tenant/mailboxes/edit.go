@@ -34,6 +34,8 @@ type Plan struct {
 	// Dropped is the number of mailboxes that leave the list, and of further addresses that leave a
 	// mailbox which stays.
 	Dropped int
+	// Empties is true if the list has no entry afterwards.
+	Empties bool
 	// NewIDs is the number of mailboxes with another id in the directory, if they are too many.
 	NewIDs int
 	// TooMany is true if so much is dropped, or has a new id, that it may be a mistake.
@@ -152,9 +154,12 @@ func (d draft) plan() (*Plan, error) {
 		}
 	}
 	slices.SortFunc(p.Effects, func(a, b Effect) int { return strings.Compare(a.Address, b.Address) })
-	if added, _, removed := p.Counts(); added > removed && d.size()+added-removed > MaxAddresses {
+	added, _, removed := p.Counts()
+	size := d.size() + added - removed
+	if added > removed && size > MaxAddresses {
 		return nil, ErrTooLong
 	}
+	p.Empties = size == 0
 	return p, nil
 }
 

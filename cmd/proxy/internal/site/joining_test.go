@@ -93,7 +93,7 @@ func TestChangesNameTheAddressesThatTheyJoinOrPart(t *testing.T) {
 		{role, `PATCH /settings/tenant:x {"helpdesk": [], "aliases": {"kim@b.test": "ann@a.test"}}`, "", "ann@a.test"},
 		{threshold, `PATCH /settings/kim@b.test {"thresholds": null}`, joins, kim},
 		{threshold, `PATCH /settings/kim@b.test {"thresholds": null, "subject_mark": "x"}`, "", kim2},
-		{`PATCH /settings/tenant:x {"aliases": {"kim@b.test": "ann@a.test"}}`, `PATCH /settings/tenant:x?force=true {"aliases": null}`, "can then read its new mail", kim},
+		{`PATCH /settings/tenant:x {"aliases": {"kim@b.test": "ann@a.test"}}`, `PATCH /settings/tenant:x {"aliases": null}`, "can then read its new mail", kim},
 		{`PATCH /settings/tenant:x {"aliases": {"desk@a.test": "kim@b.test"}}`, `PATCH /settings/tenant:x {"helpdesk": ["desk@a.test"]}`, parts, kim2},
 		{"", list + `{"add": ["kim@b.test"]}`, parts, kim2},
 		{"", list + `{"add": ["kim@a.test"]}`, "", kim},

@@ -39,6 +39,9 @@ func TestAllAddressesOfALeaverHaveLeft(t *testing.T) {
 		l.wantLeft(false, kim, "kim+shop@a.test", kim2)
 		l.must(it, "PUT "+listOfX+` {"mailboxes": [], "force": true}`, nil)
 		l.wantLeft(false, kim, "k.lee@a.test", "bea@a.test")
+		l.must(it, "POST "+listOfX+` {"add": ["desk@a.test"]}`, nil)
+		l.wantLeft(false, kim, "bea@a.test")
+		l.wantLeft(true, "k.lee@a.test") // it had left before the list was given up
 	})
 }
 

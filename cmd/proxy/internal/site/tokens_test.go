@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"sluice/internal/problem"
 	"sluice/internal/tenant/directory"
@@ -22,7 +23,7 @@ const (
 	listJo    = editX + `{"add": ["bea@a.test", {"address": "jo@a.test", "role": "admin"}]}`
 	removeJo  = editX + `{"remove": ["jo@a.test"]}`
 	renameJo  = editX + `{"remove": ["jo@a.test"], "add": [{"address": "joy@a.test", "addresses": ["jo@a.test"], "role": "admin"}]}`
-	hasEnded  = "has ended, as the person who made it (jo@a.test) is no longer an admin"
+	hasEnded  = "has ended, as the person who made it is no longer an admin of its tenant as jo@a.test"
 )
 
 // addToken makes an admin's token in the tenant x, beside those that it has.
@@ -137,6 +138,11 @@ func TestOnlyAnOperatorsNewTokensOutlastHer(t *testing.T) {
 		earlier := strings.Replace(book.Secret("tenant:x", settings.Token, "old"), `,"lasting":true`, "", 1) // as 0.12.0 writes it
 		if err := book.Put(t.Context(), "jo@a.test", settings.Change{Owner: "tenant:x", Kind: settings.Token, Name: "old", Value: earlier}); err != nil {
 			t.Fatal(err)
+		}
+		l.wantToken(old, "old", true)
+		for _, change := range []string{`{"add": ["jo@a.test", "bea@a.test"]}`, `{"remove": ["jo@a.test"]}`, `{"add": ["jo@a.test"]}`} {
+			time.Sleep(time.Hour)
+			l.must(operatorToken, "POST "+listOfX+" "+change, nil)
 		}
 		l.wantToken(old, "old", true)
 		withOperators("")
