@@ -121,13 +121,15 @@ type pass struct {
 	*Spool
 	epoch uint64
 	ready shard.Pods
+	alive shard.Pods // also those that cannot be reached
 
 	serving errgroup.Group
 	busy    sync.Map // the mailboxes that are being served
 }
 
 func (s *Spool) newPass(epoch uint64) *pass {
-	p := &pass{Spool: s, epoch: epoch, ready: shard.Ready(s.Pods.Members())}
+	members := s.Pods.Members()
+	p := &pass{Spool: s, epoch: epoch, ready: shard.Ready(members), alive: shard.Alive(members)}
 	p.serving.SetLimit(atOnce)
 	return p
 }
@@ -272,7 +274,7 @@ func (p *pass) attempt(ctx context.Context, listed vault.Entry) bool {
 	var reply wire.Reply
 	if !plan.up.IsZero() { // even after its time: all pods may have been down, and not the server
 		p.formers.Delete(e.ID)
-		e.IsAssigned = isOurs(p.ready, e.Box)
+		e.IsAssigned = p.alive.Rank(p.ready[0], e.Box, shard.SHA256) == 0 // a pod that is cut off may still deliver its share
 		if reply, err = p.Drain(ctx, e); errors.Is(err, vaultmail.ErrOtherTenant) {
 			p.formers.Store(e.ID, nil)
 			plan.route, plan.tells = nil, false // it stays held without an end

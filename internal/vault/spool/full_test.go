@@ -39,6 +39,17 @@ func TestTwoPodsDeliverOnceFromFullStores(t *testing.T) {
 	})
 }
 
+func TestPodsThatCannotReachEachOtherDeliverOnceFromFullStores(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.fill(3, 6)
+		w.setFault(storetest.Full)
+		w.start().isCutOff.Store(true)
+		w.start().isCutOff.Store(true)
+		w.up.Store(true)
+		w.wantOnce(w.wait(4*helpAfter), 18)
+	})
+}
+
 func TestRefusedMailHoldsUpNoOtherWhileStoresAreFull(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.fill(2, 3)

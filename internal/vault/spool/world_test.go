@@ -117,11 +117,11 @@ func (w *world) openVault(dead *atomic.Bool) *vault.Vault {
 type pod struct {
 	*Spool
 	*cluster.Peer
-	world       *world
-	name        string
-	dead, alone atomic.Bool
-	blind       atomic.Bool // it does not reach the server
-	stop        func()
+	world                 *world
+	name                  string
+	dead, alone, isCutOff atomic.Bool
+	blind                 atomic.Bool // it does not reach the server
+	stop                  func()
 }
 
 func (p *pod) Members() []cluster.Member {
@@ -130,7 +130,11 @@ func (p *pod) Members() []cluster.Member {
 	defer p.world.mu.Unlock()
 	for _, other := range p.world.pods {
 		if other != p && !other.dead.Load() && !p.alone.Load() {
-			all = append(all, cluster.Member{Name: other.name, State: cluster.Ready})
+			state := cluster.Ready
+			if p.isCutOff.Load() {
+				state = cluster.Unreachable
+			}
+			all = append(all, cluster.Member{Name: other.name, State: state})
 		}
 	}
 	return all
