@@ -62,12 +62,12 @@ func (s *scanner) assess(ctx context.Context, t *tree, e *evidence) verdict {
 	aligned, worth, known := s.aligned(ctx, t, e.proofs)
 	v := verdict{Identity: filter.Identity{Method: "dmarc", Domain: t.domain, Result: pass, Authenticates: worth}}
 	switch {
-	case p == nil && !t.unsure || p != nil && p.broken:
+	case p == nil && !t.isUnsure() || p != nil && p.broken:
 		v.Result = "none"
 	case aligned && p != nil:
 	case s.exempt:
 		return verdict{Identity: filter.Identity{Authenticates: worth}} // SPF does not apply, so nothing failed
-	case !known || t.unsure || s.spf.Method == "" || slices.ContainsFunc(e.silent, t.mayAlign):
+	case !known || t.isUnsure() || s.spf.Method == "" || slices.ContainsFunc(e.silent, t.mayAlign):
 		v.Result = temperror
 	default:
 		v.Result = fail
@@ -173,7 +173,7 @@ func (s *scanner) aligned(ctx context.Context, t *tree, proofs []proof) (aligned
 			if !belongs && dkim.Within(one.domain, top) {
 				other := s.module.walk(ctx, one.domain)
 				belongs = other.organization() == top
-				known = known && !other.unsure
+				known = known && !other.isUnsure()
 			}
 		}
 		aligned, worth = aligned || belongs, worth || belongs && one.worth

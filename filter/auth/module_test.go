@@ -212,7 +212,8 @@ func TestOwnDomainUnchecked(t *testing.T) {
 
 func testOwnDomainUnchecked(t *testing.T) {
 	z := world()
-	z.records["silent.test TXT"] = z.records["plain.test TXT"]
+	z.records["silent.test TXT"], z.records["mail.silent.test TXT"] = z.records["plain.test TXT"], z.records["plain.test TXT"]
+	z.records["_dmarc.corp.plain.test TXT"] = []string{"?"}
 	for _, c := range []struct {
 		name, client, sender, from, to string
 		want                           bool
@@ -221,6 +222,8 @@ func testOwnDomainUnchecked(t *testing.T) {
 		{"another domain's server", bank, "list.test", "a@mail.silent.test", "silent.test", true},
 		{"beside a second author", stranger, "nowhere.test", "x@plain.test, a@silent.test", "silent.test", true},
 		{"its own server", bank, "silent.test", "a@silent.test", "silent.test", false},
+		{"the server of a name below it", bank, "mail.silent.test", "a@silent.test", "silent.test", false},
+		{"only a name below it has no answer", stranger, "nowhere.test", "a@corp.plain.test", "plain.test", false},
 		{"an exempt network", relay, "silent.test", "a@silent.test", "silent.test", false},
 		{"to somebody else", stranger, "nowhere.test", "a@silent.test", "plain.test", false},
 		{"only SPF has no answer", stranger, "slow.test", "a@slow.test", "slow.test", false},

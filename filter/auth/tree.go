@@ -18,8 +18,10 @@ const mostNames = 8
 type tree struct {
 	domain  string
 	records []published // the longest name first
-	unsure  bool        // DNS did not answer for a name that may have a record
+	silent  []string    // the names that may have a record, but DNS did not answer
 }
+
+func (t tree) isUnsure() bool { return len(t.silent) > 0 }
 
 // A published is a record with its name.
 type published struct {
@@ -35,7 +37,9 @@ func (m Module) walk(ctx context.Context, domain string) tree {
 	t := tree{domain: domain}
 	for i, name := range names {
 		// A missing answer for a top-level domain is ignored, as few have a record.
-		t.unsure = t.unsure || errs[i] != nil && !isNotFound(errs[i]) && strings.Contains(name, ".")
+		if errs[i] != nil && !isNotFound(errs[i]) && strings.Contains(name, ".") {
+			t.silent = append(t.silent, name)
+		}
 		records := parseRecords(found[i])
 		if len(records) != 1 {
 			continue // several records are invalid (RFC 9989 section 4.10)
@@ -97,9 +101,6 @@ func (t *tree) policy() *published {
 	}
 	return suffix
 }
-
-// isUnknown reports whether the domain may have a policy, although the DNS has shown none.
-func (t tree) isUnknown() bool { return t.unsure && t.policy() == nil }
 
 // isMissing reports whether a domain does not exist: the answer is NXDOMAIN (RFC 8020). It asks for three
 // types, as other resolvers than ours return the same error for a name without records of one type.

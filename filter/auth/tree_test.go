@@ -60,7 +60,7 @@ func TestTree(t *testing.T) {
 		if p := tree.policy(); p != nil {
 			policy = p.name
 		}
-		if tree.unsure {
+		if tree.isUnsure() {
 			policy += " unsure"
 		}
 		if got := tree.organization(); got != c.organization || policy != c.policy {

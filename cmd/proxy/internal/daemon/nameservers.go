@@ -36,14 +36,14 @@ func nameServerProblems(servers []dns.ServerState) (all []problem.Problem) {
 	if others {
 		remedy += "The other resolvers are asked meanwhile."
 	} else {
-		remedy += "Without DNS, more spam and forged mail passes, and mail for servers with an unknown address waits with its senders."
+		remedy += "Without DNS, more spam and forged mail passes, and mail waits with its senders if it is from your own domains, or for servers with an unknown address."
 	}
 	for _, s := range servers {
 		if !s.Since.IsZero() {
 			what := fmt.Sprintf("The resolver %s has failed since %s: %s", s.Address, s.Since.UTC().Format("15:04 UTC"), s.Reason)
 			remedy := remedy
 			if isBehindStub(s) {
-				remedy = "Name a resolver that this host can reach in dns.servers: see docs/install.md#dns-resolver. Until then, forged mail from these names can pass."
+				remedy = "Name a resolver that this host can reach in dns.servers: see docs/install.md#dns-resolver. Until then, mail from your own domains can wait with its senders."
 			}
 			all = append(all, problem.Problem{
 				Code: problem.ResolverDown, Subject: fmt.Sprint(s.Address), Since: s.Since, Severity: problem.CriticalIf(!others),
