@@ -27,6 +27,7 @@ type judgingSite struct {
 	w    *world
 	file policy.Settings
 	sent int
+	spf  string // the result for each message; "": pass
 }
 
 func newJudgingSite(t *testing.T) *judgingSite {
@@ -64,7 +65,7 @@ type incoming struct {
 func (s *judgingSite) judge(m incoming) (id string, _ policy.Weight) {
 	s.sent++
 	o := outcome(time.Minute, fmt.Sprintf("4F4HGT0NQ0Y70.%d", s.sent), "", m.path, "ann@school.test")
-	o.Author, o.Proof, o.Peer, o.Auth.SPF = m.author, m.proof, netip.MustParseAddr(m.peer), "pass"
+	o.Author, o.Proof, o.Peer, o.Auth.SPF = m.author, m.proof, netip.MustParseAddr(m.peer), cmp.Or(s.spf, "pass")
 	p, from, ann := s.Adviser().Policy, o.Origin(), policy.Mailbox{Local: "ann", Domain: "school.test"}
 	c := policy.Case{Scope: p.Scope(ann), Sender: from.Sender, Peer: from.Peer, Author: from.Author, Personal: p.PersonalFor(ann, from)}
 	c.Findings = []policy.Finding{{Rule: "learned.score", Score: m.points}}
@@ -208,15 +209,24 @@ func TestFileExceptionIsOfferedOnlyIfItIsEnough(t *testing.T) {
 }
 
 func TestAnEntryIsAdvisedForASendersOwnReportedText(t *testing.T) {
-	for rules, helps := range map[string]bool{"fuzzy.reported": true, "fuzzy.reported fuzzy.similar": false} {
+	for _, c := range []struct {
+		path, spf, rules string
+		helps            bool
+	}{
+		{"b-1@mailer.test", "pass", "fuzzy.reported", true},
+		{"bounce@power.test", "none", "fuzzy.reported", true},
+		{"b-1@mailer.test", "none", "fuzzy.reported", false},
+		{"bill@power.test", "pass", "fuzzy.reported fuzzy.similar", false},
+	} {
 		s := newJudgingSite(t)
-		id, _ := s.judge(incoming{path: "bill@power.test", author: "bill@power.test", peer: "198.51.100.24", proof: policy.Proven, rules: strings.Fields(rules)})
+		s.spf = c.spf
+		id, _ := s.judge(incoming{path: c.path, author: "bill@power.test", peer: "198.51.100.24", proof: policy.Proven, rules: strings.Fields(c.rules)})
 		var story struct{ Remedies []mail.Remedy }
 		if err := json.Unmarshal(s.w.as("operator", "").send("GET", "/mail/"+id, "").Body.Bytes(), &story); err != nil {
 			t.Fatal(err)
 		}
-		if len(story.Remedies) > 0 != helps {
-			t.Errorf("%s: %+v", rules, story.Remedies)
+		if len(story.Remedies) > 0 != c.helps {
+			t.Errorf("%+v: %+v", c, story.Remedies)
 		}
 	}
 }

@@ -171,7 +171,7 @@ func answerPart(l *language.Language, o *tracking.Outcome, when, invitation stri
 		text = l.Text("your message of {1}, has arrived here while our mail server was down, and is delivered when that is back. You need not do anything.", when)
 	case end == tracking.Held:
 		text = l.Text("your message of {1}, is held by our mail filter until its recipient has looked at it. You need not do anything.", when)
-	case end == tracking.Waiting:
+	case end == tracking.Waiting && o.Rule != "smtp.relay": // no retry helps against a wrong address
 		text = l.Text("your message of {1}, is still on its way. Your mail server will try again by itself. You need not do anything.", when)
 	case invitation != "":
 		text = l.Text(invitation, when)

@@ -66,7 +66,7 @@ func (c Case) Explain(isStaff bool) (all []Sentence) {
 	case !matches && network != "":
 		say("The allow entry {1} does not count, because this message came from {2}.", o.Peer.String())
 	case !matches:
-		say("The allow entry {1} does not count, because it names no network and From is not proven.", "")
+		say("The allow entry {1} does not count, because it names no network and that address is not proven.", "")
 	case c.Listing() == policy.Blocked:
 		say("The allow entry {1} does not count, because a block entry outranks it.", "")
 	case len(obstacles) > 0:

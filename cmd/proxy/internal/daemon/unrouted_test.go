@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -57,11 +58,15 @@ func TestOwnSPFIsToldFromAProviders(t *testing.T) {
 func TestUnroutedMailIsDeferredButNoOutage(t *testing.T) {
 	h := startShadowHost(t, "")
 	h.ops.want(http.StatusOK, `POST /protection {"on":true}`)
-	h.sendFrom(farServer, "in", "x@far.test", "kim@new.test", letterOf("x@far.test"))
+	reply := h.sendFrom(farServer, "in", "x@far.test", "kim@new.test", letterOf("x@far.test"))
 	smtptest.Await(t, smtptest.Patience, "a deferral in the history", func() bool {
 		return strings.Contains(string(h.ops.want(http.StatusOK, "GET /mail?to=kim@new.test")), `"verdict":"deferred"`)
 	})
 	if s := h.status.summarise(t.Context()); s.LastHour.Waiting > 0 {
 		t.Errorf("%+v", s.LastHour)
+	}
+	id := regexp.MustCompile(`[0-9A-Z]{13}\.\d+`).FindString(reply)
+	if story := string(h.ops.want(http.StatusOK, "GET /mail/"+id)); !strings.Contains(story, "was not accepted") {
+		t.Errorf("the answer for its sender: %s", story)
 	}
 }
