@@ -38,7 +38,7 @@ func (p *Proxy) reload() (report string, err error) {
 	}
 	p.server.Reloaded()
 	p.reloadOK.Store(true)
-	p.log.Info("reloaded", "config", next.Hash, "before", old.Hash)
+	p.log.Info("reloaded", "config", next.Hash, "before", old.Hash, "changed", next.ListChangedKeys(old.File))
 	for i, effect := range p.site.Effects(context.Background(), state.Passages) {
 		report += effect.Text + "\n"
 		if i >= len(state.Passages) { // the others are in the log already

@@ -111,6 +111,21 @@ func TestReloadNeedsRestart(t *testing.T) {
 	}
 }
 
+func TestReloadNamesTheKeysThatChanged(t *testing.T) {
+	src := goodConfig(t, "block: [old.test]\n")
+	p, log := newLoggedProgram(t, src)
+	for _, c := range []struct{ settings, want string }{
+		{"block: [old.test]\n", `"changed":[]`},
+		{"allow: [friend.test]\nlimits: {sessions: 2}\n", `"changed":["allow","block","limits"]`},
+	} {
+		writeFile(t, src.File, baseConfig+c.settings)
+		if _, err := p.reload(); err != nil {
+			t.Fatal(err)
+		}
+		smtptest.Await(t, smtptest.Patience, c.want, func() bool { return strings.Contains(log.String(), c.want) })
+	}
+}
+
 // A pseudonym outlives a reload, and a new secret is read.
 func TestReloadKeepsPseudonyms(t *testing.T) {
 	src := goodConfig(t, "")
