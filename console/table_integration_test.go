@@ -207,9 +207,9 @@ func TestLongNameEndsInAnEllipsisInChromium(t *testing.T) {
 	}
 }
 
-func TestNameTakesTheSecondLineOfTheFullTableInChromium(t *testing.T) {
+func TestShortNamesAreWholeInChromium(t *testing.T) {
 	w := newWorld(t)
-	for i := range 12 { // one of these leaves little of the first line, whatever the font
+	for i := range 12 {
 		o := outcome(0, fmt.Sprintf("4F4HGT0NQ0Y%02d.1", i), "delivered", "track@parcel"+strings.Repeat("s", i)+".test", ann)
 		o.HeaderFrom, o.Subject = "DHL Express", "Your parcel"
 		w.ring.Add(o)
@@ -219,6 +219,31 @@ func TestNameTakesTheSecondLineOfTheFullTableInChromium(t *testing.T) {
 	w.visit(t, ctx, 1280, 900, "/mail")
 	if whole := see[int](t, ctx, `[...document.querySelectorAll(".rows .name")].filter(name => name.scrollWidth <= name.clientWidth).length`); whole != 12 {
 		t.Errorf("%d of 12 names are whole", whole)
+	}
+}
+
+func TestSubjectsCanBeReadAtEveryWidthInChromium(t *testing.T) {
+	w := newWorld(t)
+	w.fill()
+	w.fillDay()
+	w.keepReports()
+	w.serve()
+	ctx := browse(t)
+	for _, width := range []int64{820, 1024, 1440} {
+		for _, path := range []string{"/mail", "/quarantine?language=de", toReview} {
+			w.visit(t, ctx, width, 900, path)
+			if got := see[int](t, ctx, `document.querySelector(".rows td:nth-child(5)").offsetWidth`); got < 250 {
+				t.Errorf("%s at %d: the subject has %d pixels", path, width, got)
+			}
+		}
+		if isMarked, hasRoom := see[bool](t, ctx, `!!document.querySelector("#open")`), width == 1440; isMarked != hasRoom {
+			t.Errorf("at %d, a row to review is marked: %v", width, isMarked)
+		}
+	}
+	w.visit(t, ctx, 1024, 900, toReview)
+	typeKeys(t, ctx, "j")
+	if got := see[string](t, ctx, "place.innerText"); !strings.HasPrefix(got, "1 / ") {
+		t.Errorf("the first key opens %s", got)
 	}
 }
 
