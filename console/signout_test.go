@@ -18,6 +18,7 @@ import (
 type signOutSite struct {
 	wholeSite
 	backend.SignOuts
+	backend.EndedSessions
 }
 
 func (s signOutSite) TenureOf(owner string) tenure.Tenure {
@@ -38,7 +39,7 @@ func newSignOutWorld(t *testing.T) *signOnWorld {
 	}{deskSite{w.site}, ledger}
 	w.desk = quarantine.New(desk)
 	w.Desk = w.desk
-	w.setSite(signOutSite{wholeSiteOf(w.Console), ledger})
+	w.setSite(signOutSite{wholeSiteOf(w.Console), ledger, w.book.Book})
 	return w
 }
 
@@ -172,4 +173,42 @@ func TestErasureSignsOutOnlyThePresentHolder(t *testing.T) {
 	hers.wantStatus(200, "/mail")
 	admin.want(200, "DELETE /vault/"+ann)
 	hers.wantStatus(401, "/mail")
+}
+
+func TestSignOutEndsOneSessionAndItsLink(t *testing.T) {
+	w := newSignOutWorld(t)
+	open := func(link string) *visitor {
+		v := w.stranger()
+		v.get(strings.TrimPrefix(link, w.URL))
+		return v
+	}
+	for _, who := range [][2]string{{"user", ann}, {"operator", ""}} {
+		link, _ := w.SignInLink(who[0], who[1])
+		v, sameLink, other := open(link), open(link), w.as(who[0], who[1])
+		stolen := v.clone()
+		stolen.wantStatus(200, "/mail")
+		v.press("/logout")
+		for _, ended := range []*visitor{stolen, sameLink, open(link)} {
+			ended.wantStatus(401, "/mail")
+		}
+		other.wantStatus(200, "/mail")
+		w.pass(web.SessionLife - time.Second)
+		stolen.wantStatus(401, "/mail")
+	}
+
+	v, other := w.signOn(ann, "school"), w.signOn(ann, "school")
+	stolen := v.clone()
+	v.press("/logout")
+	stolen.wantStatus(401, "/mail")
+	other.wantStatus(200, "/mail")
+
+	v = w.stranger()
+	v.cookies[w.core.Sessions.CookieName("session")] = w.core.Sessions.Seal(web.SessionPurpose, web.Pass{Mailbox: ann}, web.SessionLife) // as 0.12.0 has made it
+	stolen = v.clone()
+	stolen.wantStatus(200, "/mail")
+	v.press("/logout")
+	stolen.wantStatus(401, "/mail")
+	if all := w.book.all(); len(all) > 0 {
+		t.Errorf("Changes lists %v", all)
+	}
 }

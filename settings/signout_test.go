@@ -3,6 +3,7 @@ package settings
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"sluice/internal/tenant/tenure"
@@ -91,4 +92,25 @@ func giveDomain(t *testing.T, b *Book, domain, holder string) {
 		t.Fatal(err)
 	}
 	b.People().(tenure.Ledger).FollowFile(t.Context())
+}
+
+func TestEndedSessionOutlastsADeadStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const ann = "ann@school.test"
+		bucket := newFaulty("a")
+		w := newWorld(t, bucket)
+		pods := w.grow(2)
+		bucket.down()
+		pods[0].EndSession(t.Context(), ann, "A", time.Hour)
+		if !pods[1].HasEnded(ann, "A") || pods[1].HasEnded(ann, "B") || pods[1].HasEnded("tom@school.test", "A") {
+			t.Error("the other pod does not know it, or ends more")
+		}
+		bucket.set(nil)
+		time.Sleep(10 * time.Minute)
+		pods[0].kill()
+		pods[1].kill()
+		if !w.grow(1)[0].HasEnded(ann, "A") {
+			t.Error("a restart has revived the session")
+		}
+	})
 }
