@@ -339,3 +339,12 @@ func TestAnAppointmentGivesNoSayOverAFactor(t *testing.T) {
 	appoint("school", "yes")
 	wantRemoval(schoolAdmin, http.StatusOK)
 }
+
+func TestHelpdeskFindsItsSecondFactor(t *testing.T) {
+	w, _ := newFactorWorld(t)
+	for v, want := range map[*visitor]bool{w.byMail(schoolHelp): true, w.byMail(ann): false, w.as("helpdesk", "school"): false} {
+		if got := strings.Contains(text(v.get("/mail")), `href="`+web.FactorPath+`"`); got != want {
+			t.Errorf("has a link: %v, want %v", got, want)
+		}
+	}
+}

@@ -63,5 +63,13 @@ func (c *Pages) Subject() web.Subject {
 		},
 		Templates:  templates,
 		Translated: []string{"login", "signout"},
+		Places:     c.listPlaces,
 	}
+}
+
+// listPlaces gives the helpdesk a way to its second factor. Higher roles have one under Settings.
+func (c *Pages) listPlaces(v *web.View) []web.Place {
+	q := v.Call
+	canHaveOne := q.Who.Highest() == web.Helpdesk && c.rights.CheckFactors(q) == nil && c.findFactorState(q) != nil
+	return []web.Place{{Rank: web.Administration + 6, Path: web.FactorPath, Name: "Second factor", Least: web.Helpdesk, On: canHaveOne}}
 }
