@@ -1,6 +1,15 @@
 package web
 
-import "net/http"
+import (
+	"bytes"
+	"html"
+	"html/template"
+	"net/http"
+	"regexp"
+	"strings"
+
+	"sluice/internal/ui/language"
+)
 
 // A Failure is an error to be shown to people and programs.
 type Failure struct {
@@ -17,6 +26,20 @@ func (f *Failure) Error() string { return f.Text }
 
 // IsNotFound reports whether f is ErrNotFound, which also stands for all that the visitor may not see.
 func (f *Failure) IsNotFound() bool { return f == ErrNotFound }
+
+var mainTag = regexp.MustCompile(`<main\b[^>]*>`)
+
+// showFailure puts a failure at the top of a page, unless that has it in a better place, such as beside its field. So no
+// template can forget it.
+func showFailure(page []byte, templates *template.Template, l *language.Language, f *Failure) ([]byte, error) {
+	if strings.Contains(html.UnescapeString(string(page)), l.Text(f.Text)) {
+		return page, nil
+	}
+	top := mainTag.FindIndex(page)[1]
+	out := bytes.NewBuffer(bytes.Clone(page[:top]))
+	err := templates.ExecuteTemplate(out, "refusal", f)
+	return append(out.Bytes(), page[top:]...), err
+}
 
 func BadInput(field, text string) error {
 	return &Failure{Status: http.StatusBadRequest, Text: text, Field: field}
