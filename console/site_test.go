@@ -140,8 +140,8 @@ func (s *fakeSite) Rule(name string) string {
 }
 
 // Takes knows the people of the school, and no others.
-func (s *fakeSite) Takes(_ context.Context, address string) bool {
-	return slices.Contains([]string{"ann@school.test", "tom@school.test", "it@school.test", "help@school.test", "boss@top.test"}, address)
+func (s *fakeSite) Takes(_ context.Context, address string, _ bool) (bool, error) {
+	return slices.Contains([]string{"ann@school.test", "tom@school.test", "it@school.test", "help@school.test", "boss@top.test"}, address), nil
 }
 
 func (s *fakeSite) Test(_ context.Context, _, server string, inside bool) error {

@@ -195,6 +195,10 @@ func (c *Pages) passOn(q *web.Call) (any, error) {
 		page.Wrong = errWhichHolder
 	case err != nil || !ours || !q.Who.All && tenant != theirs:
 		page.Wrong = c.log.FailureOf(web.BadInput("to", "Name a mailbox of the same organisation. Nothing was passed on."))
+	default:
+		if err := c.gate.CheckExists(q, "to", page.To, false); err != nil {
+			page.Wrong = c.log.FailureOf(err)
+		}
 	}
 	if page.Wrong != nil {
 		return page, page.Wrong

@@ -156,6 +156,9 @@ func (c *Pages) patch(q *web.Call, owner string, in map[string]json.RawMessage) 
 	if err != nil {
 		return err
 	}
+	if err := c.checkDigestReader(q, all); err != nil {
+		return err
+	}
 	var losses web.Losses
 	if in["aliases"] != nil && !imports.WantsPreview(q) { // a preview has shown them
 		losses = c.findAliasLosses(q, owner, all)
@@ -273,6 +276,21 @@ func changeDigest(_ *Pages, owner string, raw json.RawMessage) ([]settings.Chang
 	}
 	value, err := json.Marshal(d)
 	return []settings.Change{{Owner: owner, Kind: settings.Digest, Value: string(value)}}, err
+}
+
+// checkDigestReader refuses a change that sends a digest to a new address which does not exist.
+func (c *Pages) checkDigestReader(q *web.Call, changes []settings.Change) error {
+	for _, change := range changes {
+		var d settings.Digests
+		if change.Kind != settings.Digest || json.Unmarshal([]byte(change.Value), &d) != nil || d.To == "" || d.To == c.Site.Digest(change.Owner).To {
+			continue
+		}
+		if _, err := c.gate.PermitAll(q, changes, nil); err != nil { // or he could look for another tenant's mailboxes
+			return err
+		}
+		return c.gate.CheckExists(q, "digest.to", d.To, false)
+	}
+	return nil
 }
 
 // changeAliases returns the changes that replace all aliases set by people.

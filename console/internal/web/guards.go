@@ -41,6 +41,21 @@ func (c *Gate) checkDigest(a *attempt) error {
 	return nil
 }
 
+// CheckExists refuses a mistyped address in a form, by asking its mail server. Call it only for an address that the
+// visitor may name, as the answer says who has a mailbox. isNew is as in Site.Takes.
+func (c *Gate) CheckExists(q *Call, field, address string, isNew bool) error {
+	if q.JSON { // a program may set a mailbox up before its server has it
+		return nil
+	}
+	switch takes, err := c.conf.Site.Takes(q.Context(), address, isNew); {
+	case err != nil:
+		return &Failure{Status: http.StatusServiceUnavailable, Field: field, Text: "The mail server cannot confirm this address at present. Try again in a minute."}
+	case !takes:
+		return BadInput(field, "Mail for this address would be rejected. Check its spelling.")
+	}
+	return nil
+}
+
 // checkAlias allows aliases only in the owner's own domains. And since whoever gets the mail of an
 // address has its roles, only somebody who could give these roles away may change where it leads.
 func (c *Gate) checkAlias(a *attempt) error {

@@ -40,8 +40,9 @@ type Site interface {
 	Commanded() []Commanded
 	// Rule returns what a rule means, for operators: its text in docs/reference/rules.md, or "".
 	Rule(name string) string
-	// Takes reports whether a mailbox exists, which means that its server accepts mail for it.
-	Takes(ctx context.Context, address string) bool
+	// Takes reports whether a mailbox exists, which means that its server accepts mail for it. With isNew, it need not
+	// be in the list of mailboxes yet. An error says why that cannot be found out now, and does not name the address.
+	Takes(ctx context.Context, address string, isNew bool) (bool, error)
 	// Test connects to a server as mail for the owner would, up to RCPT for postmaster. The error
 	// is a sentence for the page. Unless inside is set, a server at a private address must be in
 	// the configuration file: only operators may choose other ones.

@@ -48,15 +48,11 @@ func TestUnusableCertificateIsOnTheStatusPage(t *testing.T) {
 	}
 }
 
-func TestSignInWithoutServerIsLogged(t *testing.T) {
-	p, log := newLoggedProgram(t, goodConfig(t, ""))
+func TestMailboxIsUnknownWithoutItsServer(t *testing.T) {
+	p := newTestProgram(t, goodConfig(t, ""))
 	p.site.Parts.Server = downServer{p.server}
-	if p.site.Takes(t.Context(), "ann@y.test") {
-		t.Error("the mailbox is taken to exist")
-	}
-	p.lines.Close(time.Minute)
-	if got := log.String(); !strings.Contains(got, "no sign-in link") || strings.Contains(got, "ann@") {
-		t.Error(got)
+	if takes, err := p.site.Takes(t.Context(), "ann@y.test", false); takes || err == nil || strings.Contains(err.Error(), "ann@") {
+		t.Errorf("taken to exist: %v, error: %v", takes, err)
 	}
 }
 

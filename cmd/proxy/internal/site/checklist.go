@@ -78,7 +78,11 @@ func (s *Site) TestRecipients(ctx context.Context, domain string) backend.Check 
 	// A server that does not know the domain rejects unknown recipients, too.
 	known := slices.DeleteFunc(slices.Clone(s.Operators()), func(address string) bool { return policy.DomainOf(address) != domain })
 	known = slices.Compact(append(known[:min(len(known), 1)], "postmaster@"+domain))
-	if !slices.ContainsFunc(known, func(address string) bool { return s.Takes(ctx, address) }) {
+	isTaken := func(address string) bool {
+		takes, _ := s.Takes(ctx, address, false) // no answer is no acceptance
+		return takes
+	}
+	if !slices.ContainsFunc(known, isTaken) {
 		return say(false, "The server of %s answers, but does not accept mail for %s. Check that it knows the domain. Its reply for an unknown address: %s", domain, strings.Join(known, " or "), said)
 	}
 	return say(true, "The server of %s answers, and rejects unknown recipients.", domain)

@@ -3,6 +3,7 @@ package site
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -143,29 +144,29 @@ func (s *Site) Rule(name string) string {
 const askWait = 20 * time.Second
 
 // Takes implements console.Site.
-func (s *Site) Takes(ctx context.Context, address string) bool {
+func (s *Site) Takes(ctx context.Context, address string, isNew bool) (bool, error) {
 	to, err := policy.ParseMailbox(address)
 	if err != nil {
-		return false
+		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
 	in := s.Policy()
-	if in.LacksMailbox(to) {
-		return false
+	if !isNew && in.LacksMailbox(to) {
+		return false, nil
 	}
 	if target, is := in.Alias(to); is {
 		to = target
 	}
 	rt := in.Route(to.Domain)
 	if rt == nil {
-		return false
+		return false, nil
 	}
 	r := s.Parts.Server.Ask(ctx, rt, to)
 	if r.Class() == 4 || r.Class() == 5 && in.Incomplete() {
-		s.Parts.Log.Warn("no sign-in link, as it cannot be found out now whether the mailbox exists", "route", rt.Name, "code", r.Code, "enhanced", r.Enhanced)
+		return false, fmt.Errorf("route %s: %d %s", rt.Name, r.Code, r.Enhanced)
 	}
-	return r.Class() == 2
+	return r.Class() == 2, nil
 }
 
 // Incomplete reports whether this pod has stores, and has not got people's changes from them or from
