@@ -80,7 +80,7 @@ var trials = []trial{
 	{ann, settings.Digest, "", `{"at":["07:00"],"zone":"","to":"doctor@school.test"}`, "", ""}, // an alias into the clinic
 	{"school.test", settings.Digest, "", `{"at":["07:00"],"zone":"","to":""}`, "aAo", "o"},
 	{"school.test", settings.Alias, "office@school.test", "tom@school.test", "aAo", "o"},
-	{"tenant:school", settings.Alias, "office@school.test", "dr@clinic.test", "aAo", "o"},
+	{"tenant:school", settings.Alias, "office@school.test", "dr@clinic.test", "Ao", "o"},
 	{"tenant:school", settings.Alias, "help@school.test", "tom@school.test", "aAo", "o"},
 	{"tenant:school", settings.Alias, "desk@school.test", "it@school.test", "Ao", "o"},
 	{"tenant:school", settings.Alias, "appointed@school.test", "it@school.test", "Ao", "o"},

@@ -111,7 +111,7 @@ func TestImportOfAliases(t *testing.T) {
 
 	file := "Mailbox,Alias\ntom@school.test,gym@school.test\nx@far.test,art@school.test\ntom@school.test,x@clinic.test\ntom@school.test,two@school.test\neva@school.test,two@school.test\n"
 	it.importText(page, map[string]string{"aliases": "", "file": file}).
-		want(200, "To be added: 1", "No route takes mail", "Line 3: x@far.test", "Line 4: x@clinic.test", "Line 6: two@school.test").press("confirm")
+		want(200, "To be added: 1", "not in your domains", "Line 3: x@far.test", "Line 4: x@clinic.test", "Line 6: two@school.test").press("confirm")
 	saved("gym:tom lab:eva")
 	edited := it.importText(page, map[string]string{"aliases": "gym@school.test tom@school.test\nlab@school.test"}).
 		want(200, "Already there: 1", "lab@school.test no longer goes to eva@school.test", "Line 2")
@@ -122,7 +122,7 @@ func TestImportOfAliases(t *testing.T) {
 		t.Errorf("a form that is URL-encoded has no preview: %d", r.Code)
 	}
 	w.as("user", "help@school.test").importText(page, map[string]string{"aliases": "a@school.test b@school.test"}).want(403, "not change")
-	for typed, want := range map[string]string{"\na@school.test x@far.test": "Line 2, x@far.test: No route", "Eins;Zwei\na@school.test;b@school.test": "which column"} {
+	for typed, want := range map[string]string{"\na@school.test x@far.test": "Line 2, x@far.test: This address is not in your domains", "Eins;Zwei\na@school.test;b@school.test": "which column"} {
 		if r := it.press(page, "setting", "aliases", "aliases", typed); r.Code != 400 || !strings.Contains(text(r), want) {
 			t.Errorf("%q without a preview: %d", typed, r.Code)
 		}

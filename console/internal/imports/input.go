@@ -28,7 +28,7 @@ var ErrNotText = web.BadInput("", "This file is not text: save it as CSV in UTF-
 // WantsPreview reports whether a request comes from the form of an import or from its preview, in either encoding.
 // Forms of older pages save at once.
 func WantsPreview(q *web.Call) bool {
-	return web.IsImport(q.Request) || q.PostForm.Has("preview") && q.Form("do") != "reset"
+	return web.IsImport(q.Request) || q.PostForm.Has("preview")
 }
 
 // ReadForm reads a form into PostForm, in memory. It returns the text of a field, and that of the file or the preview.

@@ -31,7 +31,7 @@ func (c *Pages) importAliases(q *web.Call, owner string) (any, error) {
 	}
 	preview := &imports.Preview{Kind: settings.Alias, Adds: q.Form("adds") != "" || file != "" && !q.PostForm.Has("seen")}
 	if file != "" {
-		text = file
+		text = file + findTyped(text, c.setup.Changed(owner).Aliases)
 	} else if q.PostForm.Has("was.list") {
 		page := c.openSection(q, owner, "aliases")
 		if _, err := q.Merge(page.Shown()); err != nil {
@@ -59,6 +59,18 @@ func (c *Pages) importAliases(q *web.Call, owner string) (any, error) {
 	})
 }
 
+// findTyped returns the lines of the field that are no saved aliases, each after a line break. With the saved ones, a
+// file could not give an alias another mailbox.
+func findTyped(field string, saved map[string]string) string {
+	var typed strings.Builder
+	for line := range strings.SplitSeq(field, "\n") {
+		if alias, to, _ := strings.Cut(line, " "); line != "" && (to == "" || saved[alias] != to) {
+			typed.WriteString("\n" + line)
+		}
+	}
+	return typed.String()
+}
+
 // optionsForAliases returns how to read an owner's aliases. Names without a domain get the first that it has.
 func (c *Pages) optionsForAliases(owner string) addrlist.Options {
 	o := addrlist.Options{For: addrlist.Aliases, Domain: owner}
@@ -71,7 +83,7 @@ func (c *Pages) optionsForAliases(owner string) addrlist.Options {
 
 // planAliases is the planner of aliases.
 func (c *Pages) planAliases(q *web.Call, owner string, o addrlist.Options, found *addrlist.Result, page *imports.Preview) (save func() error, _ error) {
-	c.siftAliases(found, o.Owns)
+	siftAliases(found, o.Owns, c.routed(q.Who, owner))
 	if found.Completed {
 		page.Domain = o.Domain
 	}
@@ -169,14 +181,17 @@ func (c *Pages) addAliases(q *web.Call) (any, error) {
 	return done, err
 }
 
-// routed returns a function that reports whether a route takes mail for an address.
-func (c *Pages) routed() func(address string) bool {
-	return imports.ByDomain(func(domain string) bool { _, is := c.Site.TenantOf(domain); return is })
+// routed returns a function that reports whether p may let an owner's alias lead where it does. A saved one may lead
+// anywhere, as leaving it out would remove it.
+func (c *Pages) routed(p *web.Person, owner string) func(addrlist.Entry) bool {
+	saved := c.setup.Changed(owner).Aliases
+	administers := imports.ByDomain(func(domain string) bool { return c.rights.Over(p, domain) >= web.Admin })
+	return func(e addrlist.Entry) bool { return saved[e.Text] == e.Of || administers(e.Of) }
 }
 
 // siftAliases leaves out the aliases that an owner cannot have.
-func (c *Pages) siftAliases(found *addrlist.Result, owns func(address string) bool) {
-	routed, first, twice := c.routed(), map[string]string{}, map[string]bool{}
+func siftAliases(found *addrlist.Result, owns func(address string) bool, routed func(addrlist.Entry) bool) {
+	first, twice := map[string]string{}, map[string]bool{}
 	for _, e := range found.Taken {
 		if !owns(e.Text) {
 			continue
@@ -200,7 +215,7 @@ func (c *Pages) siftAliases(found *addrlist.Result, owns func(address string) bo
 		switch {
 		case !owns(e.Text):
 			return e.Text, addrlist.Foreign
-		case !routed(e.Of):
+		case !routed(e):
 			return e.Of, addrlist.Unrouted
 		case isEndless(e.Text):
 			return e.Text + " → " + e.Of, addrlist.Circle
@@ -212,17 +227,16 @@ func (c *Pages) siftAliases(found *addrlist.Result, owns func(address string) bo
 }
 
 // readAliases reads the field of aliases for a form that saves at once, so whatever is doubtful is an error.
-func (c *Pages) readAliases(text string) (map[string]string, error) {
+func readAliases(text string, routed func(addrlist.Entry) bool) (map[string]string, error) {
 	found, _, err := imports.AdmitText(text, addrlist.Options{For: addrlist.Aliases})
 	if err != nil {
 		return nil, err
 	}
-	routed := c.routed()
 	if found.Unsure {
 		return nil, web.BadInput("aliases", imports.UnclearColumns)
 	}
 	found.Sift(func(e addrlist.Entry) (string, addrlist.Cause) {
-		if !routed(e.Of) {
+		if !routed(e) {
 			return e.Of, addrlist.Unrouted
 		}
 		return "", ""

@@ -150,9 +150,7 @@ func (c *Pages) readSection(q *web.Call, page *SettingsPage) (map[string]json.Ra
 			return nil, web.ErrForbidden // the right has ended since the page was opened
 		}
 	}
-	if conflict != nil && page.Section == "aliases" {
-		return nil, errOutdatedAliases
-	} else if conflict != nil {
+	if conflict != nil {
 		return nil, conflict
 	}
 	if q.Form("setting") != "" {
@@ -160,7 +158,7 @@ func (c *Pages) readSection(q *web.Call, page *SettingsPage) (map[string]json.Ra
 	}
 	in := map[string]json.RawMessage{}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		value, err := c.filled(page, name, all[name])
+		value, err := c.filled(q.Who, page, name, all[name])
 		if err != nil {
 			return nil, err
 		}
@@ -206,7 +204,7 @@ func readSingleSetting(q *web.Call, page *SettingsPage) map[string]edits {
 }
 
 // filled returns the value of a setting after some edits, or nil to reset it.
-func (c *Pages) filled(page *SettingsPage, name string, e edits) (any, error) {
+func (c *Pages) filled(p *web.Person, page *SettingsPage, name string, e edits) (any, error) {
 	_, isKey := provision.FindKey(page.Owner, name)
 	switch text := e[name]; {
 	case e == nil:
@@ -222,7 +220,7 @@ func (c *Pages) filled(page *SettingsPage, name string, e edits) (any, error) {
 	case isKey:
 		return c.filledKey(page.Owner, name, *text)
 	case name == "aliases":
-		return c.readAliases(*text)
+		return readAliases(*text, c.routed(p, page.Owner))
 	case name == "admins", name == "helpdesk":
 		return imports.ReadField(name, *text)
 	case name == "servers":

@@ -56,7 +56,7 @@ func (c *Gate) CheckExists(q *Call, field, address string, isNew bool) error {
 	return nil
 }
 
-// checkAlias allows aliases only in the owner's own domains. And since whoever gets the mail of an
+// checkAlias allows aliases only in the owner's own domains, and new ones only to what the visitor administers. And since whoever gets the mail of an
 // address has its roles, only somebody who could give these roles away may change where it leads.
 func (c *Gate) checkAlias(a *attempt) error {
 	field := "aliases." + a.Name
@@ -67,6 +67,10 @@ func (c *Gate) checkAlias(a *attempt) error {
 	to, _ := mailaddr.Normal(a.Value)
 	if a.Value != "" && to != "" && c.rights.aliasesOf(a.Owner)[alias] == to {
 		return nil // the form sends all aliases again
+	}
+	// The words are the same for another tenant's domain and a stranger's, so that they do not show who is a customer.
+	if to != "" && !a.who.All && c.rights.Over(a.who, to) < Admin && c.setup.Resolver.FileMailbox(alias) != to {
+		return lackOfRights(field, "An alias can lead only to an address in your domains. Let your mail server forward to other domains.")
 	}
 	moved := c.rights.holderOfAll(c.rights.withoutForeign(append([]string{alias}, c.setup.Resolver.AliasesThrough(alias)...), alias))
 	switch {

@@ -56,7 +56,7 @@ const (
 	NoAlias      Cause = "no_alias"      // a mailbox without an alias; no fault
 	Itself       Cause = "itself"        // an alias that is its own mailbox; no fault
 	Foreign      Cause = "foreign"       // not in the owner's domains
-	Unrouted     Cause = "unrouted"      // a mailbox in none of the installation's
+	Unrouted     Cause = "unrouted"      // a mailbox in none of the reader's
 	Twice        Cause = "twice"         // another line says otherwise
 	Circle       Cause = "circle"        // aliases that lead to each other
 	Listed       Cause = "listed"        // the list says otherwise
@@ -118,7 +118,7 @@ var reasons = map[Cause]string{
 	NoAlias:      "this mailbox has no alias",
 	Itself:       "this leads to itself, so no alias is needed",
 	Foreign:      "this address is not in the domains of these settings",
-	Unrouted:     "no route takes mail for this address. Let your mail server forward to other domains",
+	Unrouted:     "this address is not in your domains. Let your mail server forward to other domains",
 	Twice:        "this address stands here twice, in different ways",
 	Listed:       "the list has this address in another way, or its mailbox comes from the directory. Change that first",
 }

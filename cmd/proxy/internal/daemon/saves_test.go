@@ -137,7 +137,6 @@ func TestOutdatedFormsAreRefused(t *testing.T) {
 		{school, "reset=tag", "PATCH " + school + ` {"thresholds": {"tag": 13}}`},
 		{"/rules/tenant:school", "remove=yes", "PATCH " + school + ` {"attachments": {}}`},
 		{school + "?section=aliases", "aliases=a@school.test ann@school.test", "PATCH " + school + `?force=true {"aliases": {"b@school.test": "ann@school.test"}}`},
-		{school + "?section=aliases", "do=reset", "PATCH " + school + `?force=true {"aliases": {"c@school.test": "ann@school.test"}}`},
 	} {
 		form := ops.fillIn(c[0], c[1])
 		ops.want(200, c[2])

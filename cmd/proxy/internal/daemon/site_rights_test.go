@@ -118,7 +118,7 @@ func TestAliasIntoAnotherTenantGrantsNothing(t *testing.T) {
 	head, boss := signIn(t, p, "user", "head@bücher.test"), signIn(t, p, "user", "owner@y.test") // by an alias of the file
 	old := signIn(t, p, "user", "x@school.test")
 	head.want(200, `PATCH /settings/ann@school.test {"digest": {"to": "x@school.test"}}`)
-	head.want(200, `PATCH /settings/tenant:school {"aliases": {"x@school.test": "carl@firm.test", "help@school.test": "carl@firm.test"}}`)
+	signIn(t, p, "operator", "").want(200, `PATCH /settings/tenant:school {"aliases": {"x@school.test": "carl@firm.test", "help@school.test": "carl@firm.test"}}`)
 	head.want(200, `POST /lists/ann@school.test {"add": {"allow": ["a.test"]}}`)
 	boss.want(200, "GET /lists/carl@firm.test")
 	carl := signIn(t, p, "user", "carl@firm.test")
