@@ -81,7 +81,7 @@ var guards = map[string]guard{
 	routing.TLS:           {domain: serversRight, tenant: serversRight, check: (*Gate).checkTLS},
 	routing.Domain:        {tenant: domainsRight, check: (*Gate).checkRouted},
 	routing.AliasOf:       {domain: aliasesRight, final: true}, // its own page says first what follows
-	settings.Admin:        {tenant: PeopleRight},
+	settings.Admin:        {tenant: PeopleRight, check: (*Gate).checkAdmin},
 	settings.Helpdesk:     {tenant: PeopleRight},
 	factor.Setting:        {tenant: PeopleRight, check: (*Gate).checkSecondFactor},
 	factor.Kind:           {final: true}, // see SaveAuthenticator

@@ -10,6 +10,7 @@ import (
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/factor"
+	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/routing"
 	"sluice/internal/tenant/ruleset"
 	"sluice/internal/ui/backend"
@@ -212,6 +213,52 @@ func (c *Gate) checkSecondFactor(a *attempt) error {
 	return nil
 }
 
+var errOwnRole = Conflict("", "This would end your own role as admin, so nothing was changed. Another admin or an operator can do it.")
+
+// checkAdmin keeps an admin from locking himself out.
+func (c *Gate) checkAdmin(a *attempt) error {
+	unchanged := &mailboxes.Plan{Tenant: strings.TrimPrefix(a.Owner, policy.TenantOwner)}
+	if a.Value == "" && slices.Contains(a.who.Addresses, a.Name) && c.losesOwnRole(a, unchanged) {
+		return errOwnRole
+	}
+	return nil
+}
+
+// losesOwnRole reports whether the visitor is an admin of a plan's tenant, and would be none after the plan and the
+// changes of an attempt. The file, the setting admins and the list can each give the role to any of his addresses.
+func (c *Gate) losesOwnRole(a *attempt, plan *mailboxes.Plan) bool {
+	p, mailbox := a.who, a.who.Mailbox
+	if mailbox == "" || p.All || p.Everywhere == Admin || p.Tenants[plan.Tenant] != Admin {
+		return false
+	}
+	switch own, changes := plan.StateAfter(mailbox); {
+	case own.Of != "":
+		if isHis, _ := c.Foresee(plan)(mailbox); !isHis { // it is no rename, so a colleague gets the address
+			return true
+		}
+		mailbox = own.Of
+	case changes && !own.Listed && !plan.Empties: // see Rights.HasLeft
+		return true
+	}
+	named := map[string]bool{}
+	for _, address := range c.setup.Names(a.Owner, settings.Admin) {
+		named[address] = true
+	}
+	for _, change := range a.with {
+		if change.Owner == a.Owner && change.Kind == settings.Admin {
+			named[change.Name] = change.Value != ""
+		}
+	}
+	return !slices.ContainsFunc(append([]string{mailbox}, p.Addresses...), func(address string) bool {
+		after, changes := plan.StateAfter(address)
+		if index := c.setup.MailboxIndex(); !changes && index != nil {
+			after.Role = index.Role(plan.Tenant, address)
+		}
+		isHis := !changes || address == mailbox || after.Of == mailbox
+		return isHis && (after.Role == mailboxes.Admin || named[address] || slices.Contains(c.setup.Tenant(plan.Tenant).Admins, address))
+	})
+}
+
 // checkMailboxes returns nil if somebody may carry out a plan. Whoever gets the mail of a mailbox has the roles
 // of all its addresses, so moving an address that has a role is like giving that role.
 func (c *Gate) checkMailboxes(a *attempt) error {
@@ -235,6 +282,9 @@ func (c *Gate) checkMailboxes(a *attempt) error {
 		case e.Before.Role != e.After.Role, moves && c.rights.holderAt(e.Address).Tenants[plan.Tenant] != Nobody:
 			return refuse(e.Address)
 		}
+	}
+	if c.losesOwnRole(a, plan) {
+		return errOwnRole
 	}
 	if plan.TooMany && !a.list.force {
 		return Conflict("force", fmt.Sprintf(`This would drop %d mailboxes or addresses, so nothing was changed. If you mean it, add "force": true.`, plan.Dropped))

@@ -28,7 +28,7 @@ var ErrTooLong = invalid("", fmt.Sprintf("A list can have %d addresses, further 
 type Plan struct {
 	Tenant  string
 	Changes []Change
-	Effects []Effect
+	Effects []Effect // sorted by address
 	// Appointed has the addresses that get a role by hand, even if the directory gives them the same.
 	Appointed []string
 	// Dropped is the number of mailboxes that leave the list, and of further addresses that leave a
@@ -105,6 +105,15 @@ func (p *Plan) Counts() (added, changed, removed int) {
 		}
 	}
 	return added, changed, removed
+}
+
+// StateAfter returns the place that a Plan gives an address. changes is false if it has no Effect on it.
+func (p *Plan) StateAfter(address string) (_ State, changes bool) {
+	i, changes := slices.BinarySearchFunc(p.Effects, address, func(e Effect, address string) int { return strings.Compare(e.Address, address) })
+	if !changes {
+		return State{}, false
+	}
+	return p.Effects[i].After, true
 }
 
 // fewDrops is the number of mailboxes that can always be dropped at once: 10.
