@@ -1,11 +1,13 @@
 package tenants
 
 import (
+	"cmp"
 	"slices"
 
 	"sluice/console/internal/web"
+	"sluice/internal/mail/mailaddr"
+	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/mailboxes"
-	"sluice/internal/tenant/routing"
 	"sluice/policy"
 )
 
@@ -53,27 +55,77 @@ func (c *Pages) applyAndWarn(q *web.Call, plan *mailboxes.Plan, force bool) (any
 }
 
 // saveEdited saves the form of one mailbox. If that would hide something which the form has not shown, it returns that instead.
-func (c *Pages) saveEdited(q *web.Call, list mailboxes.List, edited mailboxes.Mailbox) (unseen *web.Losses, _ error) {
-	plan, err := list.Edit([]mailboxes.Mailbox{edited}, nil)
+func (c *Pages) saveEdited(q *web.Call, list mailboxes.List, edited mailboxes.Mailbox) (done web.Note, unseen *web.Losses, err error) {
+	var plan *mailboxes.Plan
+	if old, address := edited.Address, mailaddr.Fold(q.Form("new_address")); address == "" || address == old {
+		plan, err = list.Edit([]mailboxes.Mailbox{edited}, nil)
+		done = web.Note{Head: "Saved", Text: web.Plain(old)}
+	} else {
+		plan, err = c.planRename(q, list, edited, address)
+		done = web.Note{Head: "Renamed to " + web.Plain(address), Text: web.Plain(old) + " stays as an additional address."}
+		if aliases := c.nameAliases(q.Who, old); aliases != "" {
+			done.Text += " Keep it on your mail server as long as these aliases lead to it: " + aliases + "."
+		}
+	}
 	if err != nil {
-		return nil, failureOfPlan(err)
+		return done, nil, failureOfPlan(err)
 	}
 	losses := c.findLosses(q, plan)
 	if seen := losses.Seen(); seen != "" && seen != q.Form("seen") {
-		return &losses, nil
+		return done, &losses, nil
 	}
 	if _, err := c.gate.ApplyPlan(q, plan, true); err != nil {
-		return nil, err
+		return done, nil, err
 	}
 	c.held.KeepBelongings(q, losses)
-	return nil, nil
+	return done, nil, nil
+}
+
+var errSomebodys = web.Conflict("new_address", "This address is in use, or was somebody else’s. To merge two mailboxes, edit the one that stays, and add the other’s address.")
+
+// planRename returns the plan that gives a mailbox another address.
+func (c *Pages) planRename(q *web.Call, list mailboxes.List, m mailboxes.Mailbox, address string) (*mailboxes.Plan, error) {
+	if err := list.Check(mailboxes.Mailbox{Address: address}); err != nil {
+		return nil, web.BadInput("new_address", err.Error())
+	}
+	old := m.Address
+	if holder := c.setup.RecordOwner(address); holder != old && (holder != address || list.Has(address)) {
+		return nil, errSomebodys
+	}
+	if saved, _ := findEdited(list, old); saved != nil && saved.Group == "" { // a group's members may name only the old address
+		for _, level := range c.setup.Levels(old) {
+			if _, name, isGroup := group.ParseOwner(level); isGroup {
+				m.Group = cmp.Or(m.Group, name)
+			}
+		}
+	}
+	m.Address = address
+	plan, err := list.Rename(old, m)
+	if err != nil {
+		return nil, err
+	}
+	if _, isRename := c.gate.Foresee(plan)(old); !isRename { // only then do her lists go along
+		return nil, errSomebodys
+	}
+	return plan, c.gate.CheckExists(q, "new_address", address, true)
+}
+
+// nameAliases names those that lead to an address, as far as p may see them.
+func (c *Pages) nameAliases(p *web.Person, address string) string {
+	in := c.backend.Adviser().Policy
+	aliases := slices.DeleteFunc(c.setup.Resolver.AliasesThrough(address), func(a string) bool {
+		m, _ := policy.ParseMailbox(a) // it is canonical
+		_, isAlias := in.Alias(m)      // and no additional or joined address
+		return !isAlias || c.rights.Over(p, a) == web.Nobody
+	})
+	return web.NameFirst(aliases)
 }
 
 // A removalPage asks before a mailbox is removed.
 type removalPage struct {
 	*mailboxes.Mailbox
 	Owner   string
-	Listed  bool // "recipients: listed" will reject its mail
+	Aliases string // that lead to it
 	MayPass bool
 	Losses  web.Losses
 }
@@ -91,10 +143,8 @@ func (c *Pages) askRemoval(q *web.Call, list mailboxes.List, owner string) (any,
 	if err != nil {
 		return nil, failureOfPlan(err)
 	}
-	parsed, _ := policy.ParseMailbox(mailbox.Address) // it is canonical
-	isRejected := c.settings.RecipientsOf(owner) == mailboxes.Listed && !routing.MayHaveMoved(c.backend.Adviser().Policy, parsed)
 	return &removalPage{
 		Mailbox: mailbox, Owner: owner, Losses: c.findLosses(q, plan),
-		Listed: isRejected, MayPass: c.held.MailFor(q.Who).Administers(address),
+		Aliases: c.nameAliases(q.Who, address), MayPass: c.held.MailFor(q.Who).Administers(address),
 	}, nil
 }

@@ -44,6 +44,20 @@ func (c *Rights) isDetached(address string) bool {
 	return c.ReservedIn(tenant)(address)
 }
 
+// followRename returns the present name of a session's mailbox. Its role, settings and mail have moved there.
+func (c *Rights) followRename(mailbox string) string {
+	if t := c.backend.TenureOf(mailbox); !t.IsOldName || t.Lent != 0 || c.isDetached(mailbox) {
+		return mailbox
+	}
+	m, _ := policy.ParseMailbox(mailbox) // it is canonical
+	tenant, _ := c.Setup.TenantOf(mailbox)
+	m, _ = c.Setup.MailboxIndex().MailboxOf(tenant, m)                           // and no alias, which may lead to a colleague
+	if renamed := string(m.AppendAddress(nil)); !c.ReservedIn(tenant)(renamed) { // see IsCarriedTooFar
+		return renamed
+	}
+	return mailbox
+}
+
 // withoutDetached returns the addresses of a mailbox without detached ones, and without the aliases that
 // lead through those.
 func (c *Rights) withoutDetached(addresses []string, mailbox string) []string {

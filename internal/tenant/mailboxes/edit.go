@@ -1,7 +1,9 @@
 package mailboxes
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -294,8 +296,8 @@ func (l List) Edit(add []Mailbox, remove []string) (*Plan, error) {
 		}
 	}
 	for address, e := range wanted {
-		if e.of == "" {
-			for _, old := range x.furtherOf(l.Tenant, address) {
+		for _, old := range x.furtherOf(l.Tenant, address) {
+			if e.of == "" || e.of == cmp.Or(wanted[old].of, old) { // it is replaced, or goes along with its renamed mailbox
 				d.set(old, Hand, Entry{})
 			}
 		}
@@ -305,13 +307,28 @@ func (l List) Edit(add []Mailbox, remove []string) (*Plan, error) {
 		case now.of != "" && now.of != e.of:
 			return nil, invalid(address, "This is an additional address of "+now.of+". Remove it first.")
 		case e.of != "" && slices.ContainsFunc(x.further[address], func(a string) bool { return d.entry(a).of == address }):
-			return nil, invalid(address, "This is a mailbox with additional addresses. Remove it first.")
+			return nil, invalid(address, "This is a mailbox with additional addresses. Name those too, or remove them from it first.")
 		}
 	}
 	for address, e := range wanted {
 		d.set(address, Hand, e)
 	}
 	return d.planByHand()
+}
+
+// Rename is Edit for a mailbox that had another address. That stays as a further one, so aliases and roles that name it
+// still lead to her. Groups get her new address as their member, unless the directory has them.
+func (l List) Rename(old string, m Mailbox) (*Plan, error) {
+	m.Addresses = append(slices.Clone(m.Addresses), old)
+	add := []Mailbox{m}
+	all, _ := l.Page("", "", math.MaxInt)
+	for _, other := range all {
+		if i := slices.Index(other.Members, old); i >= 0 && other.Address != old && other.Source == "" {
+			other.Members[i] = m.Address
+			add = append(add, other)
+		}
+	}
+	return l.Edit(add, []string{old})
 }
 
 // Replace returns the Plan after which the list has these mailboxes and no others. The error is an

@@ -86,6 +86,8 @@ func TestEdit(t *testing.T) {
 		{"ann a.smith tom", "", "ann a.smith tom,it admin"},
 		{"ann,tom a.smith", "", "ann,it admin,tom a.smith"},
 		{"a.smith ann", "ann@school.test", "a.smith ann,it admin,tom"},
+		{"a.smith ann", "", "a.smith ann,it admin,tom"},
+		{"anna ann a.smith", "", "anna a.smith ann,it admin,tom"},
 		{"tom a.smith", "", "a.smith@school.test: This is an additional address of ann@school.test"},
 		{"a.smith", "", "a.smith@school.test: This is an additional address"},
 		{"tom ann", "", "ann@school.test: This is a mailbox with additional addresses"},

@@ -167,20 +167,6 @@ func TestAnotherTenantPartsNoAddress(t *testing.T) {
 	})
 }
 
-func TestRemovalSaysWhetherMailIsRejected(t *testing.T) {
-	withTwoAddresses(t, func(l *life, it string) {
-		l.must(it, "POST "+listOfX+` {"add": ["kim@a.test", "kim@b.test", "bea@b.test"]}`, nil)
-		l.must(it, `PATCH /settings/tenant:x {"recipients": "listed"}`, nil)
-		l.must(it, joinDomains, nil)
-		for address, isRejected := range map[string]bool{kim: true, kim2: false, "bea@b.test": true} {
-			page := l.browse(it, listOfX, url.Values{"ask": {address}})
-			if !strings.Contains(page, "Its user is signed out") || strings.Contains(page, "is rejected") != isRejected {
-				t.Errorf("%s:\n%s", address, page)
-			}
-		}
-	})
-}
-
 // No sign-in link goes to an address that the policy lacks.
 func TestRemovedMailboxIsLacking(t *testing.T) {
 	withTwoAddresses(t, func(l *life, it string) {
