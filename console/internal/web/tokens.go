@@ -48,7 +48,8 @@ func (p *Person) TokenMaker() string {
 
 // findMaker reports whether a token works, and returns the mailbox that its maker has now, or "" if it lasts.
 func (c *Rights) findMaker(tenant string, t provision.Token) (mailbox string, works bool) {
-	if t.IsLasting || !IsMailbox(t.MadeBy) || c.PersonAt(t.MadeBy).All { // an operator has that role by her address alone
+	// An older token does not say whether an operator has made it, and she has that role by her address alone.
+	if t.IsLasting || !IsMailbox(t.MadeBy) || !t.IsBound && c.PersonAt(t.MadeBy).All {
 		return "", true
 	}
 	// The token is hers as mail of that time is: it follows a rename, and no later holder of the address has it.
