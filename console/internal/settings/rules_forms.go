@@ -42,6 +42,7 @@ func (c *Pages) changeRules(q *web.Call) (any, error) {
 	if err == nil {
 		owner = change.Owner // a rule may be for a group
 		c.gate.WarnOfIneffective(q, owner)
+		c.warnOfOwnValues(q, owner, []settings.Change{change})
 	}
 	page := c.rulesOf(q.Who, owner)
 	page.Sent, page.Wrong = q.Form("setting"), wrong

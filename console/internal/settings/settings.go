@@ -168,6 +168,7 @@ func (c *Pages) patch(q *web.Call, owner string, in map[string]json.RawMessage) 
 	}
 	q.Once.Warnings = append(q.Once.Warnings, losses.Sentences()...)
 	c.gate.WarnOfIneffective(q, owner)
+	c.warnOfOwnValues(q, owner, all)
 	return nil
 }
 
