@@ -96,20 +96,19 @@ func giveDomain(t *testing.T, b *Book, domain, holder string) {
 
 func TestEndedSessionOutlastsADeadStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const ann = "ann@school.test"
 		bucket := newFaulty("a")
 		w := newWorld(t, bucket)
 		pods := w.grow(2)
 		bucket.down()
-		pods[0].EndSession(t.Context(), ann, "A", time.Hour)
-		if !pods[1].HasEnded(ann, "A") || pods[1].HasEnded(ann, "B") || pods[1].HasEnded("tom@school.test", "A") {
+		pods[0].EndSession(t.Context(), "ab.A", time.Hour)
+		if !pods[1].HasEnded("ab.A") || pods[1].HasEnded("ab.B") || pods[1].HasEnded("cd.A") {
 			t.Error("the other pod does not know it, or ends more")
 		}
 		bucket.set(nil)
 		time.Sleep(10 * time.Minute)
 		pods[0].kill()
 		pods[1].kill()
-		if !w.grow(1)[0].HasEnded(ann, "A") {
+		if !w.grow(1)[0].HasEnded("ab.A") {
 			t.Error("a restart has revived the session")
 		}
 	})

@@ -2,6 +2,7 @@ package site
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -83,6 +84,17 @@ func TestRenamedAdminKeepsEverything(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSignOutEndsASessionThatHasFollowedARename(t *testing.T) {
+	withAdmin(t, func(l *life, it string, _ *int) {
+		l.must(it, editX+`{"add": ["jo@a.test"]}`, nil)
+		session := l.anyPod().signIn("jo@a.test")
+		l.rename(it, "jo@a.test", "joy@a.test")
+		l.want(200, session, "GET /lists/joy@a.test")
+		l.browse(session, "/logout", url.Values{})
+		l.want(401, session, "GET /lists/joy@a.test")
+	})
 }
 
 func TestSessionDoesNotFollowToAnotherPerson(t *testing.T) {
