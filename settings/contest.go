@@ -151,7 +151,8 @@ func (b *Book) clearMissed(ctx context.Context, domain string) error {
 	if len(s.changes) == 0 {
 		return nil
 	}
-	return b.write(ctx, contestAuthor, slices.SortedFunc(maps.Values(s.changes), checked.compare), nil)
+	_, err := b.write(ctx, contestAuthor, slices.SortedFunc(maps.Values(s.changes), checked.compare), nil)
+	return err
 }
 
 // reclaim gives a domain to a tenant, without the records below it. The caller has its lock.
@@ -159,5 +160,6 @@ func (b *Book) reclaim(ctx context.Context, domain, tenant string) error {
 	r, _ := b.single(domain, domainNumber)
 	claim := checked{Change: Change{Owner: domain, Kind: Domain, Value: tenant}, kind: kindNumbered(domainNumber), replaces: r.version.time}
 	cleared, claims := b.clearBelow([]checked{claim}, false)
-	return b.write(ctx, contestAuthor, cleared, claims)
+	_, err := b.write(ctx, contestAuthor, cleared, claims)
+	return err
 }

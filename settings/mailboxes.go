@@ -160,7 +160,8 @@ func (b *Book) PutMailboxes(ctx context.Context, who string, plan *lists.Plan) e
 	if err := b.checkNotPassed(all); err != nil {
 		return errors.Join(ErrNotSaved, errors.New(err.Error()))
 	}
-	return b.write(context.WithoutCancel(ctx), who, first, all)
+	_, err = b.write(context.WithoutCancel(ctx), who, first, all)
+	return err
 }
 
 // maxDescribed is the largest number of addresses that the list of changes names for one plan: 20. Of a

@@ -146,7 +146,7 @@ func TestRenewEqualsPolicy(t *testing.T) {
 				c := randomChange(chance)
 				if wanted, err := b.compared([]Change{c}); err == nil && slices.ContainsFunc(wanted, func(c checked) bool { return !c.needless }) && chance.IntN(4) == 0 {
 					wanted, _ = b.effective(wanted)
-					err = b.write(t.Context(), "it", nil, wanted)
+					_, err = b.write(t.Context(), "it", nil, wanted)
 					history = append(history, fmt.Sprintf("unchecked %v: %v", c, err))
 				} else {
 					history = append(history, fmt.Sprintf("%v: %v", c, b.Put(t.Context(), "it", c)))

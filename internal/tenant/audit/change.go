@@ -1,12 +1,17 @@
 package audit
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // A Change is a new value for a setting or an entry. "" is a value that is not set.
 type Change struct {
 	Tenant, Owner, Kind, Name, Before, After string
 	// Entries is the number of entries, if it stands for several. Name may then say what became of them.
 	Entries int
+	// Saved is the time of the last record that was saved with it, or zero. The trail does not have it.
+	Saved time.Time
 }
 
 func (c Change) fields(ok bool) []any {

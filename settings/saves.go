@@ -1,0 +1,117 @@
+package settings
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// A Save is what one call of Put or PutMailboxes has written. No record names it: its records have one author, one
+// origin and consecutive times, and newVersion leaves a gap after them.
+type Save struct {
+	Records []Record // those that the filter selects, the oldest first
+	Kinds   []string // of its changes, also of those that the filter leaves out
+
+	first, last version
+}
+
+// Has reports whether a record is of this Save.
+func (s Save) Has(r Record) bool { return s.covers(version{r.Time.UnixMicro(), r.origin}) }
+
+func (s Save) covers(v version) bool {
+	return v.origin == s.first.origin && s.first.time <= v.time && v.time <= s.last.time
+}
+
+// longestSave is how far apart the records of a Save can be, in microseconds. No import has two million.
+const longestSave = 2_000_000
+
+// Saves returns the Saves that have a record of one of these times, the one that ends first before the others. Several
+// pods can use the same time. Of the filter, only Owner, Present and Within count.
+func (b *Book) Saves(f Filter, times ...time.Time) (all []Save) {
+	if len(times) == 0 {
+		return nil
+	}
+	var wanted []int64
+	for _, t := range times {
+		wanted = append(wanted, t.UnixMicro())
+	}
+	slices.Sort(wanted)
+	for rest := b.listNear(f.Within, wanted); len(rest) > 0; {
+		n := 1
+		for n < len(rest) && rest[n].follows(rest[n-1]) {
+			n++
+		}
+		if hasBetween(wanted, rest[0].time, rest[n-1].time) {
+			all = append(all, b.newSave(f, rest[:n]))
+		}
+		rest = rest[n:]
+	}
+	slices.SortFunc(all, func(s, t Save) int { return s.last.compare(t.last) })
+	return all
+}
+
+// hasBetween reports whether one of some sorted times is in a range, which includes its ends.
+func hasBetween(times []int64, from, to int64) bool {
+	i, _ := slices.BinarySearch(times, from)
+	return i < len(times) && times[i] <= to
+}
+
+// A position is where a record is in memory.
+type position struct {
+	version
+	owner   string
+	records packed // the record and those after it
+}
+
+func (p position) author() string {
+	if r, _ := p.records.next(); r.flags&hasWho != 0 {
+		return string(r.who)
+	}
+	return p.owner
+}
+
+// follows reports whether two records are neighbours in one Save. The author counts because 0.12.0 left no gap while
+// its clock was behind.
+func (p position) follows(earlier position) bool {
+	return p.origin == earlier.origin && p.time == earlier.time+1 && p.author() == earlier.author()
+}
+
+// listNear returns the records that may be of one Save with some sorted times, by origin and time. It includes kinds
+// that no list of changes has, as they stand between the others.
+func (b *Book) listNear(within []string, times []int64) (near []position) {
+	since := max(times[0]-longestSave, horizon(b.now()))
+	for some := range b.groupsSince(within, &since) {
+		for owner, p := range some {
+			for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
+				at := r.version.time
+				if at >= since && r.kind != choiceNumber && hasBetween(times, at-longestSave, at+longestSave) { // a choice has no time of its own
+					near = append(near, position{r.version, owner, p})
+				}
+				p = rest
+			}
+		}
+	}
+	slices.SortFunc(near, func(p, q position) int { return cmp.Or(cmp.Compare(p.origin, q.origin), cmp.Compare(p.time, q.time)) })
+	return near
+}
+
+func (b *Book) newSave(f Filter, records []position) Save {
+	s := Save{first: records[0].version, last: records[len(records)-1].version}
+	for _, p := range records {
+		r, older := p.records.next()
+		k := kindNumbered(r.kind)
+		if k == nil {
+			continue
+		}
+		if !slices.Contains(s.Kinds, k.name) {
+			s.Kinds = append(s.Kinds, k.name)
+		}
+		if f.Owner != nil && !f.Owner(p.owner) {
+			continue
+		}
+		if held := b.shownSince(f, p.owner, r.kind); p.time >= held {
+			s.Records = append(s.Records, r.export(p.owner, older.since(held)))
+		}
+	}
+	return s
+}
