@@ -128,9 +128,9 @@ func TestPhishingTakesASecondTap(t *testing.T) {
 	if phone.press(backend.Review.Path(token)); len(w.got) > 0 {
 		t.Error("the link to the page delivers")
 	}
-	wantTexts(t, phone.tap(backend.Block.Path(token)), []string{"Its sender is blocked"})
-	id := w.book.Of(ann, settings.Delete)[0].Name
-	wantTexts(t, text(phone.press(backend.Block.Path(token), "undo", id)), []string{"<button>Deliver anyway"})
+	blocked := phone.tap(backend.Block.Path(token))
+	wantTexts(t, blocked, []string{"Its sender is blocked"})
+	wantTexts(t, text(phone.undo(backend.Block.Path(token), blocked)), []string{"<button>Deliver anyway"})
 	if phone.press(backend.Deliver.Path(token)); len(w.got) != 1 {
 		t.Error("it cannot be had")
 	}

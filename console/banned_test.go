@@ -3,7 +3,6 @@ package console
 import (
 	"fmt"
 	"html"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -33,10 +32,9 @@ func TestBannedBoxes(t *testing.T) {
 	if r := it.press(path, "banned", "links", "add", "good.test\r\nco.uk"); r.Code != 400 || !strings.Contains(r.Body.String(), "co.uk</bdi>: Unter dieser") || !strings.Contains(r.Body.String(), ">good.test") {
 		t.Errorf("a public suffix: %d %s", r.Code, text(r))
 	}
-	undo := regexp.MustCompile(`name="remove" value="gift cards">\s*<button>`)
-	if r := text(it.press(path, "banned", "words", "add", "gift cards\n"+hostilePhrase)); !undo.MatchString(r) {
-		t.Errorf("Undo would not take back just the new entry: %s", r)
-	}
+	it.undo(path, text(it.press(path, "banned", "words", "add", "gift cards\n"+hostilePhrase)))
+	want(hostilePhrase, "evil.test")
+	it.press(path, "banned", "words", "add", "gift cards")
 	it.press(path, "banned", "words", "remove", hostilePhrase)
 	want("gift cards", "evil.test")
 	it.press("/changes", "time", w.book.all()[0].Time.Format("2006-01-02T15:04:05.999999999Z07:00"))

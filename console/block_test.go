@@ -158,7 +158,7 @@ func TestEveryBlockStopsTheNextMessageForAllWhomThePageDoesNotName(t *testing.T)
 				if m.path != m.author && !strings.HasPrefix(entry, m.author) { // only a search for the sender shows its mailing service
 					o = s.receive(incoming{path: m.author, author: m.author, peer: m.peer, proof: m.proof}, "ann@school.test")
 				}
-				page = text(operator.press(web.OwnerPath("/lists", owner), "add_block", entry))
+				page = text(operator.press(web.OwnerPath("/lists", owner), "to", "block", "entries", entry))
 			} else {
 				owner = map[string]string{"": "ann@school.test", "tenant": "tenant:school", "all": policy.Everybody}[reach]
 				page = text(operator.press(pick("/mail", "/mail/"+o.ID), "id", o.ID, "list", "block", "reach", reach))
@@ -169,7 +169,7 @@ func TestEveryBlockStopsTheNextMessageForAllWhomThePageDoesNotName(t *testing.T)
 				for _, line := range namedOnPage.FindAllStringSubmatch(page, -1) {
 					names = append(names, line[1])
 				}
-				if isTight := strings.Contains(page, "is now rejected"); isTight != (len(names) == 0) {
+				if isTight := strings.Contains(page, "is on the block list"); isTight != (len(names) == 0) {
 					t.Fatalf("the page names %v: %s", names, page)
 				}
 				for _, address := range everybody {
@@ -213,7 +213,7 @@ func TestBlockNamesAllowEntriesAndOneButtonRemovesThem(t *testing.T) {
 	wantTexts(t, page, []string{
 		"Saved for Northfield School</b> Mail from kim@supplier.test is blocked, but can still arrive.", "ann@school.test</bdi></b>: The allow entry <bdi>kim@supplier.test</bdi> wins.",
 		"<bdi>supplier.test</bdi> wins. <small>from the configuration file", "192.0.2.0/24</bdi> wins. This concerns only", "nurse@school.test</bdi></b>: It is an alias", "Remove 1 allow entry<",
-	}, "now rejected", "clinic", "bo@supplier.test", "far@school.test", "is not authenticated")
+	}, "is on the block list", "clinic", "bo@supplier.test", "far@school.test", "is not authenticated")
 
 	s.w.book.fails = settings.ErrNotSaved
 	wantTexts(t, admin.overrule("/mail", page), nil, "is removed")
@@ -275,8 +275,8 @@ func TestBlockTakesBackAnAllowEntryWithANetwork(t *testing.T) {
 	s.set("ann@school.test", settings.Allow, bound, "yes")
 	o, ann := s.receive(kim, "ann@school.test"), s.w.as("user", "ann@school.test")
 	// Typed, the two entries mean "only from this network".
-	wantTexts(t, text(ann.press("/lists/ann@school.test", "add_block", kim.author)), []string{"can still arrive", bound + "</bdi> wins", "Remove 1 allow entry"})
-	wantTexts(t, text(ann.press("/mail/"+o.ID, "list", "block")), []string{"is now refused. That applies to ann@school.test. 1 allow entry is removed."})
+	wantTexts(t, text(ann.press("/lists/ann@school.test", "to", "block", "entries", kim.author)), []string{"can still arrive", bound + "</bdi> wins", "Remove 1 allow entry"})
+	wantTexts(t, text(ann.press("/mail/"+o.ID, "list", "block")), []string{"is on the block list. That applies to ann@school.test. 1 allow entry is removed."})
 	if !s.rejects(o, "ann@school.test") {
 		t.Error("the entry with a network still wins")
 	}
@@ -302,7 +302,7 @@ func TestEveryViewOfAMessageBlocksAndWarnsOfForgery(t *testing.T) {
 		}
 		wantTexts(t, text(admin.get("/mail/"+o.ID)), []string{`name="do" value="release"`, `name="do" value="delete"`})
 		page := text(w.as("user", "ann@school.test").press("/quarantine", "do", "block", "id", o.Hold+" ann@school.test"))
-		if strings.Contains(page, "a block also refuses its real owner’s mail") != (c.proof == policy.Unproven) || strings.Contains(page, "is now refused") == (c.proof == policy.Forged) {
+		if strings.Contains(page, "a block also refuses its real owner’s mail") != (c.proof == policy.Unproven) || strings.Contains(page, "is on the block list") == (c.proof == policy.Forged) {
 			t.Errorf("proof %d: %s", c.proof, page)
 		}
 	}
@@ -332,10 +332,10 @@ func testNoteOfABlockIsBounded(t *testing.T) {
 	if gaps := s.Adviser().FindGaps(ended, []remedy.Block{{Owner: "annex.test", Entry: kim.author}}, func(string) bool { return true }, nil); !gaps.Incomplete {
 		t.Error("a search that was cut short does not say so")
 	}
-	page := text(admin.press("/lists/annex.test", "add_block", kim.author))
+	page := text(admin.press("/lists/annex.test", "to", "block", "entries", kim.author))
 	if n := len(namedOnPage.FindAllString(page, -1)); n != 10 || !strings.Contains(page, "Not shown: 995") {
 		t.Errorf("the page names %d: %s", n, page)
 	}
 	page = admin.overrule("/lists/annex.test", page)
-	wantTexts(t, admin.overrule("/lists/annex.test", page), []string{"5 allow entries are removed. Mail from kim@supplier.test is now rejected."})
+	wantTexts(t, admin.overrule("/lists/annex.test", page), []string{"5 allow entries are removed. kim@supplier.test is on the block list."})
 }

@@ -217,7 +217,10 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		if !c.isEntry() {
 			return nil
 		}
-		return v.press("/lists/"+c.owner, "add_"+c.kind, c.name)
+		removed := c.change()
+		removed.Value = ""
+		v.w.save("somebody", c.change())
+		return v.press("/lists/"+c.owner, "undo", v.w.save("somebody", removed))
 	},
 	"Undo": func(v *visitor, c trial, _ string) *httptest.ResponseRecorder {
 		set, removed := c.change(), c.change()

@@ -152,8 +152,8 @@ func TestImportOfSenders(t *testing.T) {
 	if len(w.blocked(ann)) > 0 || strings.Contains(preview.page, "<i>") {
 		t.Errorf("saved %q before Confirm, or markup in:\n%s", w.blocked(ann), preview.page)
 	}
-	preview.press("confirm").want(200, "Mail from x@spam.test is now refused", "Undo")
-	user.importText("/lists/"+ann, map[string]string{"to": "block", "entries": "One.test\r\n"}).want(200, "Mail from one.test is now refused")
+	preview.press("confirm").want(200, "x@spam.test is on the block list", "Undo")
+	user.importText("/lists/"+ann, map[string]string{"to": "block", "entries": "One.test\r\n"}).want(200, "one.test is on the block list")
 	user.importText("/lists/"+ann, map[string]string{"to": "block", "entries": "one.test"}).want(200, "Already there: 1")
 	if got := w.blocked(ann); !slices.Equal(got, []string{"one.test", "x@spam.test"}) {
 		t.Errorf("saved %q", got)

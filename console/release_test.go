@@ -77,15 +77,14 @@ func TestLinkAllowsAndTakesBack(t *testing.T) {
 	if got := w.book.Of("ann@school.test", settings.Allow); len(got) != 1 || got[0].Name != "info@partner.test" || got[0].Who != "ann@school.test" {
 		t.Fatalf("always let through: %v\n%s", got, page)
 	}
-	id := w.heldID("spring", "ann@school.test")
 	i := slices.IndexFunc(w.site.tenants, func(t Tenant) bool { return t.Name == "school" })
 	may := w.site.tenants[i].May
 	w.site.tenants[i].May = May{}
-	if r := phone.press(link, "undo", id); r.Code != http.StatusForbidden || len(w.book.Of("ann@school.test", settings.Allow)) != 1 {
+	if r := phone.undo(link, page); r.Code != http.StatusForbidden || len(w.book.Of("ann@school.test", settings.Allow)) != 1 {
 		t.Errorf("taken back by who may not change lists: %d", r.Code)
 	}
 	w.site.tenants[i].May = may
-	if page := text(phone.press(link, "undo", id)); len(w.book.Of("ann@school.test", settings.Allow)) > 0 {
+	if page := text(phone.undo(link, page)); len(w.book.Of("ann@school.test", settings.Allow)) > 0 {
 		t.Errorf("taken back, and still on the list:\n%s", page)
 	}
 	if page := text(phone.press(w.link("LAST CHANCE"), "block", "yes")); !strings.Contains(page, "Its sender is blocked") || strings.Contains(page, "after some days") {
@@ -138,11 +137,8 @@ func TestForgedCutAndOldLinksLookTheSame(t *testing.T) {
 func TestUndoAfterBlock(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
-	phone, link, id := w.stranger(), w.link("LAST CHANCE"), w.heldID("chance", ann)
-	if page := text(phone.press(link, "block", "yes")); !strings.Contains(page, `name="undo" value="`+id+`"`) {
-		t.Fatalf("no Undo:\n%s", page)
-	}
-	if r := phone.press(link, "undo", id); r.Code != http.StatusOK || !strings.Contains(text(r), "held again") || len(w.book.Of(ann, settings.Block)) > 0 {
+	phone, link := w.stranger(), w.link("LAST CHANCE")
+	if r := phone.undo(link, text(phone.press(link, "block", "yes"))); r.Code != http.StatusOK || !strings.Contains(text(r), "still held") || len(w.book.Of(ann, settings.Block)) > 0 {
 		t.Fatalf("Undo: %d, and blocked are %v", r.Code, w.book.Of(ann, settings.Block))
 	}
 	if page := text(phone.get(link)); !strings.Contains(page, "Deliver to my inbox") || strings.Contains(page, "data-press") {
@@ -150,7 +146,8 @@ func TestUndoAfterBlock(t *testing.T) {
 	}
 	w.pass(time.Hour)
 	w.ring.Add(hold(outcome(-time.Hour, "4F4HGT0NQ0Y9A.1", "held", "late@partner.test", ann), "Late", "After the digest", "learned.score", 12))
-	if r := phone.press(link, "undo", w.heldID("digest", ann)); r.Code != http.StatusNotFound {
+	id := w.heldID("digest", ann)
+	if r := phone.press(link, "id", id, "undo", w.save(ann, listed(ann, settings.Block, "late@partner.test"))); r.Code != http.StatusNotFound {
 		t.Errorf("Undo for a message of no digest: %d", r.Code)
 	}
 }
@@ -213,15 +210,16 @@ func TestEachActionTakesOneTap(t *testing.T) {
 
 func TestSenderOfADeliveredMessageIsListed(t *testing.T) {
 	w := newStocked(t)
-	id := w.put(vault.Held, ann, "Trip")
+	w.put(vault.Held, ann, "Trip")
 	phone, link := w.stranger(), w.link("Trip")
 	phone.press(link)
 	wantTexts(t, phone.tap(linkTo(backend.AllowAndDeliver, link)), []string{"Its sender is allowed"}, "still held", "Deliver to my inbox")
-	wantTexts(t, phone.tap(linkTo(backend.Block, link)), []string{"Its sender is blocked"}, "no longer kept", "not be delivered")
+	blocked := phone.tap(linkTo(backend.Block, link))
+	wantTexts(t, blocked, []string{"Its sender is blocked"}, "no longer kept", "not be delivered")
 	if len(w.got) != 1 || len(w.book.Of(ann, settings.Allow)) != 0 || len(w.book.Of(ann, settings.Block)) != 1 {
 		t.Errorf("delivered %v, with the records %v", w.got, w.book.all())
 	}
-	wantTexts(t, text(phone.press(linkTo(backend.Block, link), "undo", id)), []string{"Undone"}, "held again")
+	wantTexts(t, text(phone.undo(linkTo(backend.Block, link), blocked)), []string{"Undone"}, "still held")
 }
 
 // A link whose action is not possible does nothing else in its place.
@@ -253,7 +251,7 @@ func TestOtherMessageIsBlockedFromALink(t *testing.T) {
 	block := linkTo(backend.Block, link)
 	wantTexts(t, text(phone.press(link)), []string{`formaction="` + block + `" aria-label="Block: win@prize-centre.test"`})
 	page := text(phone.press(block, "id", w.heldID("chance", ann)))
-	wantTexts(t, page, []string{"win@prize-centre.test is now refused", `action="` + link + `" class="row"`})
+	wantTexts(t, page, []string{"win@prize-centre.test is on the block list", `action="` + link + `" class="row"`})
 	if len(w.book.Of(ann, settings.Release)) != 1 {
 		t.Errorf("blocking has released: %v", w.book.all())
 	}

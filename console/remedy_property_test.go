@@ -179,7 +179,7 @@ func TestPageSaysWhoSentItAndWhyAnEntryDidNotCount(t *testing.T) {
 			id, _ := s.judge(incoming{path: "b-1@mailer.test", author: "news@club.test", peer: cmp.Or(c.peer, "198.51.100.24"), points: 16, rules: strings.Fields(c.rule)})
 			admin := s.w.as("operator", "")
 			if c.allow != "" {
-				if page := text(admin.press("/lists/"+owner, "add_allow", c.allow)); strings.Contains(page, "now accepted") || !strings.Contains(page, "/mail/"+id) {
+				if page := text(admin.press("/lists/"+owner, "to", "allow", "entries", c.allow)); strings.Contains(page, "is on the allow list") || !strings.Contains(page, "/mail/"+id) {
 					t.Errorf("%+v for %s: the note: %s", c, owner, page)
 				}
 			}

@@ -102,7 +102,7 @@ func TestPostOffersItsMailingList(t *testing.T) {
 			t.Errorf("%+v: %s", c, answer)
 		}
 	}
-	if page := text(help.press("/mail", "mailing_list", "allow", "id", "4F4HGT0NQ0Y70.1")); !strings.Contains(page, "Mail from "+talk) {
+	if page := text(help.press("/mail", "mailing_list", "allow", "id", "4F4HGT0NQ0Y70.1")); !strings.Contains(page, talk+" is on the allow list") {
 		t.Errorf("the table's button: %s", page)
 	}
 	o := hold(post("4F4HGT0NQ0Y70.2", "held"), "Cy", "Hello", "learned.score", 11)

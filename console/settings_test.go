@@ -148,7 +148,7 @@ func TestPastedBounce(t *testing.T) {
 		t.Fatalf("a bounce leads to %q", to)
 	}
 	page := text(help.press("/mail/"+annsMail, "owner", "ann@school.test"))
-	if got := w.book.Of("ann@school.test", settings.Allow); len(got) != 1 || got[0].Name != "info@partner.test" || !strings.Contains(page, "now accepted") {
+	if got := w.book.Of("ann@school.test", settings.Allow); len(got) != 1 || got[0].Name != "info@partner.test" || !strings.Contains(page, "is on the allow list") {
 		t.Errorf("the remedy: %v\n%s", got, page)
 	}
 	if to := help.press("/mail", "q", "tom@school.test").Header().Get("Location"); to != "/mail?q=tom%40school.test" {

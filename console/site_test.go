@@ -33,6 +33,8 @@ type fakeSite struct {
 	shadow      []string              // its keys in the file
 	probe       func(context.Context) // nil, or what TestScanners does
 	reports     *backend.ReportDesk   // see addReports
+
+	isBlocked func(mailbox, sender string) bool // nil: the quarantine knows of no block
 }
 
 func points(n float64) *float64 { return &n }

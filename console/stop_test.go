@@ -39,7 +39,7 @@ func TestOverrulingKeepsWiderAllowEntries(t *testing.T) {
 			t.Errorf("%s: %v", entry, s.w.book.all())
 		}
 		page := text(admin.press("/lists/tenant:school", "remove_block", kim.author))
-		if stays := s.rejects(o, ann); strings.Contains(page, "still have the block: "+ann) != stays || strings.Contains(page, "like all other mail") == stays {
+		if stays := s.rejects(o, ann); strings.Contains(page, "still have the block: "+ann) != stays || strings.Contains(page, "is removed") == stays {
 			t.Errorf("%s: the note after the removal is wrong; Ann still blocks: %v", entry, stays)
 		}
 	}

@@ -217,7 +217,7 @@ func TestBlockInTheTable(t *testing.T) {
 	forged.Author, forged.Proof = forged.From, policy.Forged
 	w.ring.Add(forged)
 	wantTexts(t, text(w.as("user", "help@school.test").press("/mail", "do", "block", "id", missed[0], "id", missed[1], "id", forged.ID)),
-		[]string{"Mail from 2 senders is now rejected. That applies to tom@school.test.", "No entry that you may add would block this sender alone."})
+		[]string{"2 senders are on the block list. That applies to tom@school.test.", "No entry that you may add would block this sender alone."})
 	for _, who := range []string{"help@school.test", "it@school.test"} {
 		answer := text(w.as("user", who).send("POST", "/mail/review", `{"do": "block", "domain": true, "ids": ["`+missed[2]+`"]}`))
 		describedBy(t)(question{method: "POST", path: "/mail/review"}, "200", answer)

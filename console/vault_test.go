@@ -347,18 +347,21 @@ func TestReleaseFromVault(t *testing.T) {
 
 func TestDeleteAndBlockInVault(t *testing.T) {
 	w := newStocked(t)
-	first, second := w.put(vault.Held, ann, "First"), w.put(vault.Held, ann, "Second")
+	first := w.put(vault.Held, ann, "First")
+	w.put(vault.Held, ann, "Second")
 	link := w.link("Second")
 	a := decode[quarantine.Answer](t, w.as("user", ann).send("POST", "/quarantine/"+first+"/delete", `{"block":true}`))
 	if _, err := w.vault.Get(t.Context(), first); err == nil || a.State != "deleted" || a.Entry != "info@partner.test" {
 		t.Errorf("%+v; the vault still has it: %t", a, err == nil)
 	}
+	w.as("user", ann).press("/lists/"+ann, "remove_block", a.Entry)
+	w.hideBlocked()
 	phone := w.stranger()
-	phone.press(link, "block", "yes")
+	blocked := text(phone.press(link, "block", "yes"))
 	if page := text(phone.get(link)); !strings.Contains(page, "no longer held") {
 		t.Errorf("after blocking:\n%s", page)
 	}
-	phone.press(link, "undo", second)
+	phone.undo(link, blocked)
 	if phone.press(link); !slices.Equal(w.got, []string{"Second"}) || len(w.book.Of(ann, settings.Block)) > 0 {
 		t.Errorf("after Undo: delivered %v", w.got)
 	}

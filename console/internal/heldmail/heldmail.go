@@ -104,7 +104,7 @@ func (m Mail) carryOut(q *web.Call, h quarantine.Held, act string, o quarantine.
 	who := quarantine.Person{Name: m.who.Name, Staff: m.who.All || m.c.rights.Over(m.who, h.Rcpt) >= web.Helpdesk}
 	answer, changes := m.c.desk().Propose(who, h, act, o)
 	save := func(changes []settings.Change) error { return m.c.gate.Save(q, changes) }
-	if !h.IsStored() || m.who.ByLink && o.Block && answer.Entry != "" { // the entry stays until it expires, for Undo
+	if !h.IsStored() {
 		return answer, save(changes)
 	}
 	if h.IsStray() { // no mailbox has its records

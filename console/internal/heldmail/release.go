@@ -5,10 +5,10 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 
 	"sluice/console/internal/web"
 	"sluice/internal/ui/backend"
+	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
 )
@@ -27,9 +27,7 @@ type releasePage struct {
 	// Press makes app.js press the first button. It is set if a person has opened the link, on a device
 	// that has used a link for this mailbox before.
 	Press  bool
-	Undone bool // the sender of Held was removed from the mailbox's lists again
-	// HeldAgain means that Held is no longer deleted either.
-	HeldAgain bool
+	Undone bool // the mailbox's lists are as before the last button
 }
 
 // LinkActions are in the order of their buttons.
@@ -144,7 +142,7 @@ func (p *releasePage) Warns() bool { return p.Held.Phishing && p.Held.State == q
 // holderOf returns the person for whom a link was made: the mailbox's user. He has no other rights
 // here, because a link can be passed on.
 func holderOf(l quarantine.Link) *web.Person {
-	return &web.Person{Name: l.Mailbox, Mailbox: l.Mailbox, ByLink: true}
+	return &web.Person{Name: l.Mailbox, Mailbox: l.Mailbox}
 }
 
 func (c *Pages) openLink(q *web.Call) (page *releasePage, err error) {
@@ -178,8 +176,8 @@ func (c *Pages) doRelease(q *web.Call) (any, error) {
 		return nil, c.NotSaved(err)
 	}
 	q.Who = holderOf(page.Link)
-	if of := q.Form("undo"); of != "" {
-		return c.unlist(q, page, of)
+	if q.Form("undo") != "" {
+		return c.undoByLink(q, page)
 	}
 	switch { // pages of earlier versions have the action in a field
 	case q.Form("block") != "":
@@ -196,10 +194,10 @@ func (c *Pages) doRelease(q *web.Call) (any, error) {
 		return nil, c.NotSaved(ErrMaybeHeld)
 	case held.ID == "":
 		return nil, ErrNotHeld
-	case page.Chosen == backend.Allow, page.Chosen == backend.Block && (!held.Delivered.IsZero() || c.senderEntry(held, backend.Block) == ""):
+	case page.Chosen == backend.Allow, page.Chosen == backend.Block:
 		err = c.listSender(q, page, held)
 	default:
-		err = c.treatByLink(q, page, held)
+		err = c.releaseByLink(q, page, held)
 	}
 	if errors.Is(err, ErrUnwarned) {
 		return page, nil
@@ -213,13 +211,9 @@ func (c *Pages) doRelease(q *web.Call) (any, error) {
 	return page, nil
 }
 
-// treatByLink releases a message, or deletes it if the link blocks its sender.
-func (c *Pages) treatByLink(q *web.Call, page *releasePage, held quarantine.Held) error {
-	act, o := settings.Release, quarantine.Options{Allow: page.Chosen == backend.AllowAndDeliver, Block: page.Chosen == backend.Block}
-	if o.Block {
-		act = settings.Delete
-	}
-	now, answer, err := c.Treat(q, page.Mailbox, held.ID, act, o)
+// releaseByLink releases a message, or asks for it.
+func (c *Pages) releaseByLink(q *web.Call, page *releasePage, held quarantine.Held) error {
+	now, answer, err := c.Treat(q, page.Mailbox, held.ID, settings.Release, quarantine.Options{Allow: page.Chosen == backend.AllowAndDeliver})
 	if errors.Is(err, ErrUnwarned) {
 		c.showWarning(q, page, now)
 	}
@@ -228,7 +222,7 @@ func (c *Pages) treatByLink(q *web.Call, page *releasePage, held quarantine.Held
 	}
 	held.ByRule = now.ByRule // after a virus scanner has stopped the release, one can only ask
 	c.reopen(q, page, held)
-	page.Decided = Decided{&answer, act, now.IsStored(), now.Stopped}
+	page.Decided = Decided{&answer, settings.Release, now.IsStored(), now.Stopped}
 	return nil
 }
 
@@ -260,7 +254,7 @@ func (c *Pages) listSender(q *web.Call, page *releasePage, held quarantine.Held)
 		held = now // if it waits with its sender, it passes at the next attempt
 	}
 	switch answer.State = held.State; {
-	case !held.Delivered.IsZero():
+	case !held.Delivered.IsZero(), act == settings.Block:
 	case held.State != quarantine.Released:
 		answer.Reply = "It is still held."
 	case held.Stopped:
@@ -272,28 +266,30 @@ func (c *Pages) listSender(q *web.Call, page *releasePage, held quarantine.Held)
 	return nil
 }
 
-// unlist removes a message's sender from the mailbox's lists. A message that was deleted by blocking
-// its sender is held again.
-func (c *Pages) unlist(q *web.Call, page *releasePage, id string) (any, error) {
-	link := page.Link
-	held, ok := link.FindDecided(id)
-	if !ok && link.Unknown {
+// undoByLink takes back a change of the mailbox's lists, if it is only about the sender of a message of the digest.
+func (c *Pages) undoByLink(q *web.Call, page *releasePage) (any, error) {
+	held, ok := page.FindDecided(q.Form("id"))
+	if !ok && page.Unknown {
 		return nil, c.NotSaved(ErrMaybeHeld)
 	}
 	if !ok {
 		return nil, ErrNotHeld
 	}
 	allow, block := c.MailFor(q.Who).Entries(held)
-	changes := web.ListChanges(link.Mailbox, web.Listing{}, web.Listing{Allow: linesOf(allow), Block: linesOf(block)})
-	blocked := slices.ContainsFunc(c.Book.Of(link.Mailbox, settings.Block), func(r settings.Record) bool { return r.Name == block })
-	if blocked {
-		changes = append(changes, settings.Change{Owner: link.Mailbox, Kind: settings.Delete, Name: held.ID})
+	allow, _ = policy.NormalEntry(allow)
+	block, _ = policy.NormalEntry(block)
+	isBarred := func(one settings.Change) bool {
+		return one.Kind != settings.Allow && one.Kind != settings.Block || one.Name != allow && one.Name != block
 	}
-	if err := c.gate.Save(q, changes); err != nil {
+	if _, err := c.gate.Undo(q, q.Form("undo"), isBarred); err != nil {
 		return nil, err
 	}
-	now := c.reopen(q, page, held)
-	page.Undone, page.HeldAgain = true, blocked && now.State != quarantine.Released
+	page.Undone, page.Link = true, quarantine.Link{Mailbox: page.Mailbox}
+	if again, err := c.openLink(q); err == nil {
+		page.Link = again.Link
+		page.Held, _ = again.Find(held.ID) // none if its sender is blocked again
+		page.Others = slices.DeleteFunc(page.Others, func(h quarantine.Held) bool { return h.ID == held.ID })
+	}
 	return page, nil
 }
 
@@ -311,14 +307,4 @@ func (v *view) ReadPath(h quarantine.Held) string {
 		return ""
 	}
 	return HeldShelf.Link(h)
-}
-
-func linesOf(text string) (all []string) {
-	for line := range strings.Lines(text) {
-		line = strings.Join(strings.Fields(line), " ")
-		if line != "" {
-			all = append(all, line)
-		}
-	}
-	return all
 }

@@ -20,26 +20,42 @@ var errReach = web.BadInput("reach", "This must be tenant or all. It goes only w
 
 const sayForged = "The address in From may be forged, so a block would hit its real owner."
 
-// saveBlocks saves the blocks for the recipients of a row, with a reach.
-func (c *Pages) saveBlocks(q *web.Call, blocks []Remedy, reach string, row *tableRow, to *reviewed) error {
-	var done reviewed
-	done.Blocked = blocks
+// planBlocks notes in a result the blocks for the recipients of its row, with a reach.
+func (c *Pages) planBlocks(p *web.Person, blocks []Remedy, reach string, to *reviewed) {
+	to.Blocked = blocks
 	if reach != "" {
-		done.Blocked, done.Narrowed = c.widenBlocks(q.Who, blocks, reach)
+		to.Blocked, to.Narrowed = c.widenBlocks(p, blocks, reach)
 	}
-	var changes []settings.Change
-	for _, b := range done.Blocked {
-		outranking := c.backend.Adviser().ListOutranking(b.Owner, b.Entry, remedy.SeenIn(row.outcome))
-		changes = append(changes, web.ListChanges(b.Owner, web.Listing{Block: []string{b.Entry}}, web.Listing{Allow: outranking})...)
-		for _, entry := range outranking {
-			done.Removed = append(done.Removed, Remedy{b.Owner, settings.Allow, entry})
+	for _, b := range to.Blocked {
+		for _, entry := range c.backend.Adviser().ListOutranking(b.Owner, b.Entry, remedy.SeenIn(to.row.outcome)) {
+			to.Removed = append(to.Removed, Remedy{b.Owner, settings.Allow, entry})
 		}
 	}
-	if err := c.gate.Save(q, changes); err != nil {
-		return err
+}
+
+// saveEntries saves what a review has planned for the lists in one Save, so that one Undo takes all of it back.
+func (c *Pages) saveEntries(q *web.Call, results []reviewed) {
+	var changes []settings.Change
+	for i := range results {
+		one := &results[i]
+		one.Removed = slices.DeleteFunc(one.Removed, func(r Remedy) bool { return slices.Contains(changes, r.change("")) }) // it counts once
+		for _, r := range one.Removed {
+			changes = append(changes, r.change(""))
+		}
+		for _, r := range slices.Concat(one.Allowed, one.Blocked) {
+			changes = append(changes, r.change("yes"))
+		}
 	}
-	to.Blocked, to.Removed, to.Narrowed = done.Blocked, done.Removed, done.Narrowed
-	return nil
+	err := c.gate.Save(q, changes)
+	for i, one := range results {
+		if err != nil && len(one.Allowed)+len(one.Blocked) > 0 {
+			results[i] = reviewed{ID: one.ID, row: one.row, Error: c.log.FailureOf(err).Text}
+		}
+	}
+}
+
+func (r Remedy) change(value string) settings.Change {
+	return settings.Change{Owner: r.Owner, Kind: r.List, Name: r.Entry, Value: value}
 }
 
 // widenBlocks moves the blocks for some recipients to the lists of a reach, or as near to that as p may.

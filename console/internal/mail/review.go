@@ -83,6 +83,7 @@ func (c *Pages) review(q *web.Call, in reviewRequest) (*review, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.saveEntries(q, r.Results)
 	var blocks []web.MailBlock
 	for _, one := range r.Results {
 		for _, added := range slices.Concat(one.Allowed, one.Blocked) {
@@ -175,7 +176,7 @@ func (c *Pages) chooseEntries(p *web.Person, in reviewRequest, row *tableRow) ([
 	return slices.DeleteFunc(all, func(r Remedy) bool { return web.IsMailbox(r.Owner) != narrowest }), nil
 }
 
-// putOnList saves the entries of chooseEntries.
+// putOnList notes the entries of chooseEntries, for saveEntries.
 func (c *Pages) putOnList(q *web.Call, in reviewRequest, row *tableRow, to *reviewed) error {
 	all, err := c.chooseEntries(q.Who, in, row)
 	if err != nil {
@@ -189,16 +190,10 @@ func (c *Pages) putOnList(q *web.Call, in reviewRequest, row *tableRow, to *revi
 		}
 	}
 	if in.Do == settings.Block {
-		return c.saveBlocks(q, all, in.Reach, row, to)
+		c.planBlocks(q.Who, all, in.Reach, to)
+	} else {
+		to.Allowed = all
 	}
-	var changes []settings.Change
-	for _, r := range all {
-		changes = append(changes, web.ListChanges(r.Owner, web.Listing{Allow: []string{r.Entry}}, web.Listing{})...)
-	}
-	if err := c.gate.Save(q, changes); err != nil {
-		return err
-	}
-	to.Allowed = all
 	return nil
 }
 

@@ -118,7 +118,7 @@ func (r *review) describeLists(n *web.Note, sound []reviewed) {
 	if r.AfterBlock != nil {
 		n.AddBlock(r.AfterBlock)
 	} else {
-		n.Text = web.NoteOfLists("", web.Listing{Allow: web.Union(allowed, nil)}, web.Listing{}).Text
+		n.Text = web.SayAllowed(web.Union(allowed, nil))
 	}
 	owners := web.NameFirst(r.owners)
 	head, holds := "Saved for "+owners, " That applies to "+owners+"."

@@ -130,8 +130,7 @@ func (c *Pages) letThrough(q *web.Call) (any, error) {
 	if err := c.gate.Save(q, web.ListChanges(s.Remedies[i].Owner, add, web.Listing{})); err != nil {
 		return nil, err
 	}
-	s.Saved = c.gate.Saved(q, web.NoteOfLists(s.Remedies[i].Owner, add, web.Listing{}))
-	s.Saved.Head = c.gate.SavedFor(q, s.Remedies[i].Owner)
+	s.Saved = c.gate.Saved(q, c.gate.NoteOfLists(q, s.Remedies[i].Owner, add, web.Listing{}))
 	return s, nil
 }
 

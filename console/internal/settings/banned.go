@@ -119,10 +119,9 @@ type bannedBox struct {
 	// Questions are about links of Typed. Nothing is saved until all have an answer.
 	Questions []linkQuestion
 
-	Saved          *web.Note
-	Added, Removed string // one on each line, for Undo
-	Doubts         [][]string
-	Banned         []string // the first entries that the lines with links have become
+	Saved  *web.Note
+	Doubts [][]string
+	Banned []string // the first entries that the lines with links have become
 }
 
 // openEntries is the largest number of entries that a box shows before it is opened: 20.
@@ -185,8 +184,8 @@ func (c *Pages) changeBannedBox(q *web.Call, owner string) (any, error) {
 		box.Wrong, box.Typed, box.Questions = wrong, q.PostForm.Get("add"), form.questions
 		return page, err
 	}
-	box.Saved, box.Added, box.Removed = c.confirmSaved(q, owner), strings.Join(form.add, "\n"), strings.Join(form.remove, "\n")
-	box.Doubts = form.doubts
+	box.Saved, box.Doubts = c.confirmSaved(q, owner), form.doubts
+	box.Saved.UndoTime = q.UndoTime
 	if k == banlist.Link {
 		box.Banned = form.meant[:min(len(form.meant), openEntries)]
 	}
@@ -199,7 +198,7 @@ func (c *Pages) changeBannedBox(q *web.Call, owner string) (any, error) {
 // A bannedForm is what the form of a box asks for.
 type bannedForm struct {
 	meant       []string   // the entries of its lines
-	add, remove []string   // those that make a difference, so that Undo takes back no others
+	add, remove []string   // those that make a difference
 	doubts      [][]string // each a line and a sentence
 	questions   []linkQuestion
 	isOpen      bool // a question has no answer
@@ -218,8 +217,7 @@ func (c *Pages) readBannedBox(q *web.Call, owner string, k banlist.Kind) (f bann
 		}
 	}
 	typed := textfile.Unify(q.PostForm.Get("add"))
-	isUndo := q.PostForm.Has("remove") // it brings entries back as they were
-	if k == banlist.Link && !isUndo {
+	if k == banlist.Link {
 		typed = pastedlink.JoinWrapped(typed)
 	}
 	for _, line := range textfile.Lines(typed) {
@@ -227,10 +225,7 @@ func (c *Pages) readBannedBox(q *web.Call, owner string, k banlist.Kind) (f bann
 			continue
 		}
 		entry, doubt, err := pastedlink.ReadEntry(k, line)
-		switch {
-		case isUndo:
-			entry, err = banlist.Kinds[k].Normal(line)
-		case k == banlist.Link && err == nil:
+		if k == banlist.Link && err == nil {
 			entry = c.chooseLink(q, owner, line, &f)
 		}
 		if err != nil {

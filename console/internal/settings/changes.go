@@ -2,7 +2,6 @@ package settings
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -21,8 +20,6 @@ import (
 	"sluice/settings"
 )
 
-var errChangedAgain = &web.Failure{Status: http.StatusBadRequest, Text: "Somebody has changed this again since. Undo that change first."}
-
 // A change is one change that somebody has made to a setting or a list.
 type change struct {
 	Time   time.Time `json:"time"`
@@ -35,8 +32,7 @@ type change struct {
 	// Subject is that of the message which the change is about, if it is kept and the visitor may see it.
 	Subject string `json:"subject,omitempty"`
 
-	MayUndo  bool `json:"-"`
-	Replaced bool `json:"-"` // by a later one
+	record settings.Record
 }
 
 // A changePage has changes of the last 90 days, the newest first.
@@ -46,7 +42,8 @@ type changePage struct {
 	// Incomplete means that a search may have missed some, as their subjects cannot be looked up now.
 	Incomplete bool `json:"incomplete,omitempty"`
 
-	Saved *web.Note `json:"-"`
+	Rows  []changeRow `json:"-"`
+	Saved *web.Note   `json:"-"`
 }
 
 // changeLimit is the largest number of changes on a page.
@@ -66,15 +63,20 @@ func (c *Pages) listChanges(q *web.Call) (any, error) {
 // changesBefore returns a page of the changes that the request searches for.
 func (c *Pages) changesBefore(q *web.Call, before time.Time) *changePage {
 	p, page, sieve := q.Who, &changePage{Changes: []change{}}, c.setup.SieveOf(q)
-	judge := c.judgedBy(c.rights.WithMemo()) // a memo is for one goroutine, so addSubjects does without
+	judge := c.judgedBy(c.rights.WithMemo())       // a memo is for one goroutine, so addSubjects does without
+	showsWhole := !q.JSON && len(sieve.Words) == 0 // a row stands for all records of its Save, also those beyond the page
+	var shown []settings.Save
+	if showsWhole && !before.IsZero() {
+		shown = judge.findShown(p, before)
+	}
 	read := func(after *change, most int) (all []change) {
 		if after != nil {
 			before = after.Time
 		}
-		for _, r := range judge.findChanges(p, q.Scope, before, most) {
+		for _, r := range judge.findChanges(p, q.Scope, before, most, shown) {
 			all = append(all, change{
 				Time: r.Time, Who: r.Who, Owner: r.Owner, Kind: r.Kind, Name: judge.nameOfBanned(p, r), Before: r.Before, After: r.Value,
-				MayUndo: r.Stands && judge.mayUndo(p, r), Replaced: !r.Stands && !web.IsAccess(r.Kind),
+				record: r,
 			})
 		}
 		if !c.addSubjects(q.Context(), p, all) && len(sieve.Words) > 0 {
@@ -90,15 +92,26 @@ func (c *Pages) changesBefore(q *web.Call, before time.Time) *changePage {
 		}
 	})
 	page.Changes = append(page.Changes, found...)
-	if last != nil {
+	if !q.JSON {
+		page.Rows = judge.groupChanges(p, found, !showsWhole)
+	}
+	if last != nil && (!showsWhole || len(judge.findChanges(p, q.Scope, last.Time, 1, judge.findShown(p, last.Time))) > 0) {
 		page.Next = last.Time.Format(time.RFC3339Nano)
 	}
 	return page
 }
 
+// findShown returns the Save at which a page has ended.
+func (c *Pages) findShown(p *web.Person, end time.Time) []settings.Save {
+	f := c.rights.FilterChanges(p)
+	f.Owner = func(string) bool { return false } // its records are not needed
+	return c.Book.Saves(f, end)
+}
+
 // findChanges returns the records for a page. They include the time in which p had an address that she has given up.
-func (c *Pages) findChanges(p *web.Person, scope string, before time.Time, most int) []settings.Record {
-	sees, within := c.sees(p), c.rights.ReachOf(p)
+func (c *Pages) findChanges(p *web.Person, scope string, before time.Time, most int, shown []settings.Save) []settings.Record {
+	all := c.rights.FilterChanges(p)
+	sees, within := all.Owner, all.Within
 	wants := sees
 	if scope != "" {
 		chosen := []string{scope}
@@ -114,12 +127,12 @@ func (c *Pages) findChanges(p *web.Person, scope string, before time.Time, most 
 		}
 	}
 	present := !p.All || strings.HasPrefix(scope, policy.TenantOwner) // a tenant's domain may have been another's
-	found := c.Book.Changes(settings.Filter{Owner: wants, Before: before, Limit: most, Present: present, Within: within})
+	found := c.Book.Changes(settings.Filter{Owner: wants, Before: before, Limit: most, Present: present, Within: within, Except: shown})
 	if p.All || scope != "" && scope != p.Mailbox {
 		return found
 	}
 	for old, rename := range tenure.ListGivenUp(c.setup.Tenures(), tenure.ListOwn(c.setup.Tenures(), p.Mailbox, p.Addresses)) {
-		f := settings.Filter{Owner: func(owner string) bool { return owner == old }, Before: before, Limit: most, Within: []string{policy.DomainOf(old)}}
+		f := settings.Filter{Owner: func(owner string) bool { return owner == old }, Before: before, Limit: most, Within: []string{policy.DomainOf(old)}, Except: shown}
 		if end := tenure.Time(rename.End.Since); before.IsZero() || end.Before(before) {
 			f.Before = end
 		}
@@ -134,47 +147,14 @@ func (c *Pages) findChanges(p *web.Person, scope string, before time.Time, most 
 	return found[:min(len(found), most)]
 }
 
-// sees returns a function that reports whether p may see the changes of an owner. Nil means all.
-func (c *Pages) sees(p *web.Person) func(owner string) bool {
-	if p.All && c.backend.Provisions() {
-		return nil // also those of tenants and domains that were removed
-	}
-	return func(owner string) bool {
-		r := c.rights.Over(p, owner)
-		if r == web.Nobody && p.All && web.IsMailbox(owner) { // staff at a foreign domain have second factors
-			return c.rights.PersonAt(owner).Highest() > web.User
-		}
-		return r > web.User || r == web.User && (owner == p.Mailbox || c.backend.TenureOf(owner).Lent == 0) // the past of an alias is not his
-	}
-}
-
-// mayUndo reports whether to show p a button that undoes a change. Saving may still refuse its value.
-func (c *Pages) mayUndo(p *web.Person, r settings.Record) bool {
-	return !web.IsFinal(r.Kind) && c.rights.MaySet(p, r.Owner, web.GuardedAs(r.Change))
-}
-
-// undo restores the value before a change, unless somebody has changed it again since.
+// undo answers the button of a row.
 func (c *Pages) undo(q *web.Call) (any, error) {
-	at, err := time.Parse(time.RFC3339Nano, q.Form("time"))
+	note, err := c.gate.Undo(q, q.Form("time"), nil)
 	if err != nil {
-		return nil, web.ErrNotFound
-	}
-	found := c.Book.Changes(settings.Filter{Owner: c.sees(q.Who), Before: at.Add(1), Limit: 1, Present: !q.Who.All, Within: c.rights.ReachOf(q.Who)})
-	if len(found) == 0 || !found[0].Time.Equal(at) || !found[0].Stands {
-		return nil, errChangedAgain
-	}
-	r := found[0]
-	if web.IsFinal(r.Kind) {
-		return nil, web.ErrForbidden
-	}
-	if err := c.gate.Save(q, []settings.Change{{Owner: r.Owner, Kind: r.Kind, Name: r.Name, Value: r.Before}}); err != nil {
 		return nil, err
 	}
 	page := c.changesBefore(q, time.Time{})
-	if banlist.IsRecordKind(r.Kind) || ruleset.IsKind(r.Kind) { // the text of a note is translated, and a phrase must not be
-		r.Name, r.Kind = "", ""
-	}
-	page.Saved = c.gate.Saved(q, web.Note{Head: "Undone", Text: cmp.Or(r.Name, r.Kind)})
+	page.Saved = note
 	return page, nil
 }
 
@@ -291,8 +271,4 @@ func (c change) rejectionPath() string {
 		return web.ReportsPath + "/" + c.Name
 	}
 	return ""
-}
-
-func (v *view) ChangeDays(c []change) []web.Day[change] {
-	return web.ByDay(v.View, c, func(c change) time.Time { return c.Time })
 }

@@ -105,8 +105,8 @@ func (c *Pages) changeLists(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.PostForm.Has(web.OverruleField) {
-		return c.overrule(q, owner)
+	if q.PostForm.Has(web.OverruleField) || q.PostForm.Has("undo") {
+		return c.answerNote(q, owner)
 	}
 	if imports.WantsPreview(q) {
 		return c.importSenders(q, owner)
@@ -149,9 +149,14 @@ func (c *Pages) changeLists(q *web.Call) (any, error) {
 	return page, nil
 }
 
-// overrule answers the button of a block's note.
-func (c *Pages) overrule(q *web.Call, owner string) (any, error) {
-	note, err := c.gate.Overrule(q)
+// answerNote answers the buttons of a note.
+func (c *Pages) answerNote(q *web.Call, owner string) (_ any, err error) {
+	var note *web.Note
+	if q.PostForm.Has(web.OverruleField) {
+		note, err = c.gate.Overrule(q)
+	} else {
+		note, err = c.gate.Undo(q, q.Form("undo"), nil)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -227,7 +232,6 @@ func (in *listRequest) read(q *web.Call) (r Intake, err error) {
 		case settings.Block:
 			in.Paste.Block = q.PostForm.Get("entries")
 		}
-		in.Add = web.Listing{Allow: q.PostForm["add_allow"], Block: q.PostForm["add_block"]} // undoes a removal
 		in.Remove = web.Listing{Allow: q.PostForm["remove_allow"], Block: q.PostForm["remove_block"]}
 	}
 	allow, err := r.readList(settings.Allow, in.Paste.Allow)
@@ -285,9 +289,6 @@ func (c *Pages) removeReportedSender(q *web.Call, mailbox, id string) (any, erro
 	return page, nil
 }
 
-// maxUndone is the number of imported senders for which the page offers Undo, whose form has them all: 5,000.
-const maxUndone = 5000
-
 // importSenders adds senders to one of an owner's lists.
 func (c *Pages) importSenders(q *web.Call, owner string) (any, error) {
 	if !c.rights.MaySet(q.Who, owner, settings.Allow) {
@@ -320,9 +321,6 @@ func (c *Pages) importSenders(q *web.Call, owner string) (any, error) {
 			}
 			next := c.listsOf(q.Who, owner)
 			next.Saved = c.gate.NoteOfTyped(q, owner, in.Add, in.Remove)
-			if len(page.New) > maxUndone {
-				next.Saved.Undo = nil
-			}
 			return next, nil
 		}, c.checkRoom(owner, &in)
 	}

@@ -32,7 +32,6 @@ type rulesPage struct {
 	Sent     string // its field setting
 	Saved    *web.Note
 	Warnings []string
-	UndoTime time.Time // of its record; zero: it has changed nothing
 	Wrong    *web.Failure
 }
 

@@ -30,9 +30,7 @@ func (c *Pages) changeRules(q *web.Call) (any, error) {
 		return nil, err
 	}
 	change, err := c.readRulesForm(q, owner)
-	before := ""
 	if err == nil {
-		before = c.setup.FindValue(change)
 		err = c.gate.Save(q, []settings.Change{change})
 	}
 	wrong, mendable := errors.AsType[*web.Failure](err)
@@ -49,10 +47,6 @@ func (c *Pages) changeRules(q *web.Call) (any, error) {
 	switch {
 	case err == nil:
 		page.Saved, page.Warnings = c.gate.Saved(q, web.Note{Head: map[bool]string{false: "Saved", true: "Removed"}[change.Value == ""] + " for " + c.setup.NameOwner(owner)}), q.Once.Warnings
-		latest := c.Book.Changes(settings.Filter{Owner: func(o string) bool { return o == owner }, Limit: 1})
-		if before != change.Value && len(latest) > 0 && latest[0].Kind == change.Kind && latest[0].Name == change.Name {
-			page.UndoTime = latest[0].Time
-		}
 	case q.Form("remove") != "":
 	case page.Sent == ruleset.Rule:
 		page.Rule = readRuleForm(q)

@@ -164,7 +164,7 @@ func (c *Gate) checkTypedBlocks(q *Call, owner string, entries []string) *AfterB
 	var blocks []remedy.Block
 	for i, entry := range entries[:min(len(entries), remedy.MostBlocks+1)] {
 		b := remedy.Block{Owner: owner, Entry: entry}
-		if normal, err := policy.NormalEntry(entry); err == nil { // Undo sends them as they were typed
+		if normal, err := policy.NormalEntry(entry); err == nil {
 			b.Entry = normal
 		}
 		if i < mostSought {
@@ -264,9 +264,12 @@ func (a *AfterBlock) Sentence() string {
 		entries = append(entries, b.Entry)
 	}
 	entries = Union(entries, nil)
-	if a.IsTight() {
-		return mailFrom(entries) + " is now refused."
-	} else if len(a.blocks) > remedy.MostBlocks {
+	switch {
+	case a.IsTight() && len(entries) == 1:
+		return Plain(entries[0]) + " is on the block list."
+	case a.IsTight():
+		return strconv.Itoa(len(entries)) + " senders are on the block list."
+	case len(a.blocks) > remedy.MostBlocks:
 		return "These senders are blocked."
 	}
 	return mailFrom(entries) + " is blocked, but can still arrive."

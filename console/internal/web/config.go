@@ -65,6 +65,7 @@ type Book interface {
 	Put(ctx context.Context, who string, changes ...settings.Change) error
 	Of(owner, kind string) []settings.Record
 	Changes(f settings.Filter) []settings.Record
+	Saves(f settings.Filter, times ...time.Time) []settings.Save
 }
 
 // A Report says that a message is spam, or that it is not.

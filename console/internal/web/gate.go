@@ -190,6 +190,9 @@ func (c *Gate) savePermitted(q *Call, changes []settings.Change, list *ListEdit)
 		return ErrOursNotSaved
 	}
 	c.setup.Resolver.Refresh()
+	if i := slices.IndexFunc(saved, func(one audit.Change) bool { return !IsFinal(one.Kind) }); i >= 0 {
+		q.UndoTime = saved[i].Saved.Format(time.RFC3339Nano)
+	}
 	if list != nil {
 		saved = list.Plan.ListChanges()
 	}

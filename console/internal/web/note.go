@@ -17,8 +17,9 @@ import (
 type Note struct {
 	Class      string // "bad", "soon", "waiting" or "refused"; "": success
 	Head, Text string
-	Mail       string   // the id of a message that it is about, or ""
-	Undo       *undoing // the change of lists that undoes it; nil: it cannot be undone
+	Mail       string // the id of a message that it is about, or ""
+	// UndoTime is that of the Call, and UndoPath the lists to which Undo posts it.
+	UndoTime, UndoPath string
 	// IsInChanges means that the page Changes can undo it.
 	IsInChanges bool
 	Block       *AfterBlock // nil: nothing was blocked
@@ -42,15 +43,6 @@ func NameFirst(all []string) string {
 	}
 	return Plain(strings.Join(all, ", "))
 }
-
-// An undoing reverses a change of lists.
-type undoing struct {
-	Owner       string
-	Add, Remove Listing
-}
-
-// Path returns the path of the lists to restore.
-func (u *undoing) Path() string { return OwnerPath("/lists", u.Owner) }
 
 // WarnOfIneffective adds to the answer to a change which of the owner's settings are not in force. Only operators read
 // of those in the configuration file, as nobody else can mend them.
@@ -112,21 +104,30 @@ func mailFrom(entries []string) string {
 	return "Mail from " + strconv.Itoa(len(entries)) + " senders"
 }
 
-// NoteOfLists describes a change of an owner's lists. What blocks do is left to AddBlock.
-func NoteOfLists(owner string, add, remove Listing) Note {
-	n := Note{Head: "Saved", Undo: &undoing{owner, remove, add}}
-	switch {
+// SayAllowed says that there are these allow entries, and who else can use them. It does not say which mail gets in, as
+// that also depends on the lists of other owners.
+func SayAllowed(entries []string) string {
+	if len(entries) == 1 {
+		return strings.TrimSpace(Plain(entries[0]) + " is on the allow list. " + remedy.Warn(entries[0]))
+	}
+	text := strconv.Itoa(len(entries)) + " senders are on the allow list."
+	if slices.ContainsFunc(entries, func(entry string) bool { return remedy.Warn(entry) != "" }) {
+		text += " An entry with a network can be used by anybody who sends from there."
+	}
+	return text
+}
+
+// NoteOfLists describes the change of an owner's lists that a request has saved. Blocks are left to AddBlock.
+func (c *Gate) NoteOfLists(q *Call, owner string, add, remove Listing) Note {
+	n := Note{Head: c.SavedFor(q, owner), UndoTime: q.UndoTime, UndoPath: OwnerPath("/lists", owner)}
+	switch removed := slices.Concat(remove.Allow, remove.Block); {
 	case len(add.Allow) > 0:
-		n.Text = mailFrom(add.Allow) + " is now accepted."
-		if warning := remedy.Warn(add.Allow[0]); warning != "" && len(add.Allow) == 1 {
-			sender, _ := remedy.Split(add.Allow[0])
-			n.Text = mailFrom([]string{sender}) + " is now accepted from that network. " + warning
-		} else if slices.ContainsFunc(add.Allow, func(entry string) bool { return remedy.Warn(entry) != "" }) {
-			n.Text += " An entry with a network can be used by anybody who sends from there."
-		}
+		n.Text = SayAllowed(add.Allow)
 	case len(add.Block) > 0:
-	case len(remove.Allow)+len(remove.Block) > 0:
-		n.Text = mailFrom(append(remove.Allow, remove.Block...)) + " is now checked like all other mail."
+	case len(removed) == 1:
+		n.Text = "The entry " + Plain(removed[0]) + " is removed."
+	case len(removed) > 1:
+		n.Text = strconv.Itoa(len(removed)) + " entries are removed."
 	default:
 		return Note{Head: "Nothing to change", Text: "Write an address or a domain first."}
 	}
@@ -136,14 +137,11 @@ func NoteOfLists(owner string, add, remove Listing) Note {
 // NoteOfTyped is NoteOfLists for entries that no message's page has proposed. A single allow entry is tried on its
 // sender's latest stopped message of the week.
 func (c *Gate) NoteOfTyped(q *Call, owner string, add, remove Listing) *Note {
-	n := NoteOfLists(owner, add, remove)
-	if n.Undo != nil {
-		n.Head = c.SavedFor(q, owner)
-	}
+	n := c.NoteOfLists(q, owner, add, remove)
 	if slices.ContainsFunc(add.Allow, func(entry string) bool { return remedy.Warn(entry) == "" }) {
 		n.Text += " Mail that may be forged is still checked, unless the entry names its network."
 	}
-	if main := c.setup.MainDomain(owner); main != "" && n.Undo != nil {
+	if main := c.setup.MainDomain(owner); main != "" && n.UndoPath != "" {
 		n.Class, n.Text = "soon", "This changes nothing for the addresses that are joined to "+main+"."
 	}
 	if len(add.Block) > 0 {

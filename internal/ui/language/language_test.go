@@ -57,7 +57,7 @@ func TestStaffWords(t *testing.T) {
 	for plain, want := range map[string]string{
 		"Refused: it is too large":                    "Rejected: it is too large",
 		"Would have been held: it looks like spam.":   "Would have been quarantined: it looks like spam.",
-		"Saved. Mail from held.test is now refused.":  "Saved. Mail from held.test is now rejected.",
+		"Saved. No message has the number held.":      "Saved. No message has the id held.",
 		"The reply was: “550 Held. Refused”. Unknown": "The reply was: “550 Held. Refused”. Unknown",
 	} {
 		if got := Staff.Text(plain); got != want {
@@ -69,7 +69,7 @@ func TestStaffWords(t *testing.T) {
 // sources are the files that word what users read. All their sentences need a translation, but for forStaff.
 var sources = append(strings.Fields(`quarantine/letter.* internal/filter/catalog/reasons.go
 	quarantine/held.go quarantine/plan.go quarantine/release.go quarantine/storedrelease.go quarantine/restore.go`),
-	inConsole(`*/pages/*.html web/failure.go web/json_input.go web/language.go web/block.go web/note.go web/serve.go web/view.go
+	inConsole(`*/pages/*.html web/failure.go web/json_input.go web/language.go web/block.go web/note.go web/undo.go web/serve.go web/view.go
 	signin/linkmail.go signin/oidc.go imports/pasted.go reports/mail.go reports/report.go
 	heldmail/decide.go heldmail/restore.go heldmail/shelves.go settings/aliases.go settings/change*.go settings/view.go
 	mail/block.go mail/closecalls.go mail/held*.go mail/message*.go mail/offer*.go mail/reach.go mail/outgoing.go mail/reportstory.go mail/review*.go mail/search*.go mail/sender.go

@@ -32,7 +32,7 @@ func TestPartsMisleadNobody(t *testing.T) {
 			signIn(s.t, s.Proxy, "admin", "school").see("GET /mail/"+id, "!firm.test")
 		},
 		"a colleague's block": func(s *fateSite) {
-			s.ops.see("POST /mail/"+s.send(block, annAtSchool)+" list=allow&reach=tenant", "!now accepted", "is blocked for "+block)
+			s.ops.see("POST /mail/"+s.send(block, annAtSchool)+" list=allow&reach=tenant", "!is on the allow list", "is blocked for "+block)
 		},
 		"the answer after a release": func(s *fateSite) {
 			id := s.send(annAtSchool, hold)
