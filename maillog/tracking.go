@@ -91,6 +91,7 @@ func (s *trackingSpace) fill(rec *stream.Record, hashed bool) {
 		List: s.author(rec.Author.List), Unvouched: rec.Author.Unvouched,
 		Duplicate: rec.Duplicate, ReleaseOf: rec.ReleaseOf, Given: s.address(rec.Given), MessageID: fieldtext.TrimMessageID(string(rec.MessageID)),
 	}
+	s.outcome.Own, s.outcome.Restored = rec.Direction == policy.OwnMail && s.outcome.Arrival() == "", rec.Restored
 	if rec.Hold == "" {
 		s.outcome.HeaderFrom, _ = fieldtext.SplitFrom(rec.HeaderFrom)
 		if hashed && strings.Contains(s.outcome.HeaderFrom, "@") {

@@ -57,6 +57,7 @@ func TestTrackedOutcome(t *testing.T) {
 	rec.Forwarded, rec.Origin = true, "4F4HGT0NQ0Y68.1"
 	rec.MessageID = " <1@sender.test>"
 	rec.Duplicate, rec.ReleaseOf, rec.Given = true, "4F4HGT0NQ0Y67.1", rec.From
+	rec.Direction, rec.Restored = policy.OwnMail, true
 	rec.Recipients[0].Reply, rec.Recipients[0].TLS = "250 2.1.5 <canary.to@y.test> ok", "dane"
 	rec.Forecast = policy.Forecast{Action: policy.Defer, Rule: "a.x", Delay: "greylist.new"}
 	s.fill(rec, false)
@@ -64,11 +65,15 @@ func TestTrackedOutcome(t *testing.T) {
 		!strings.HasPrefix(to.Reply, "250 2.1.5 ") || strings.Contains(to.Reply, "canary") {
 		t.Errorf("outgoing: %+v", s.outcome)
 	}
-	// Every field of the outcome is filled in, except those that the ring and a search set.
+	// Every field of the outcome is filled in, except those that the ring and a search set. A release is its sender's mail.
 	for i, v := 0, reflect.ValueOf(s.outcome); i < v.NumField(); i++ {
-		if name := v.Type().Field(i).Name; v.Field(i).IsZero() != (name == "Pod" || name == "idHash" || name == "Content" || name == "Repeated" || name == "Steps") {
+		if name := v.Type().Field(i).Name; v.Field(i).IsZero() != (name == "Pod" || name == "idHash" || name == "Content" || name == "Repeated" || name == "Steps" || name == "Own") {
 			t.Errorf("%s is %v", name, v.Field(i))
 		}
+	}
+	rec.ReleaseOf = ""
+	if s.fill(rec, false); !s.outcome.Own {
+		t.Error("our own mail is not recorded as that")
 	}
 }
 

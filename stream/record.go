@@ -65,6 +65,7 @@ type Record struct {
 	// These are set for deliveries from the vault.
 	ReleaseOf string    // the id under which it took the message, if a person has released that
 	Given     wire.Path // the recipient as the sender named it
+	Restored  bool      // it is a copy of a message that was delivered before
 
 	// Hold, HeaderFrom and Subject are set if the message is held or quarantined for a recipient,
 	// or was delivered because a person had released it.

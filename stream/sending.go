@@ -40,6 +40,8 @@ type Sending struct {
 	Anywhere bool
 	// Released tells the log that a person has released the message.
 	Released bool
+	// Restored tells the history that the message is a copy of one that was delivered before.
+	Restored bool
 	// Waited tells the log the id under which the message was spooled or, with Released, held. Empty: it was not.
 	Waited string
 	// Given, with Waited, is the recipient as the sender named it then.
@@ -142,7 +144,7 @@ func (m *Sending) report(tx *transaction) {
 
 // describe records no key for a release: the vault lists the message, and can erase it.
 func (m *Sending) describe(tx *transaction, r *Record) {
-	r.Given = m.Given
+	r.Given, r.Restored = m.Given, m.Restored
 	if m.Released {
 		r.ReleaseOf = m.Waited
 	} else if m.Waited != "" {

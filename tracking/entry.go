@@ -30,6 +30,9 @@ const (
 	// Versions before 0.4.0 ignore these two, and drop them when they rewrite an entry.
 	entryDelayed
 	entryStalled
+	// Versions before 0.13.0 do the same with these.
+	entryOwn
+	entryRestored
 )
 
 const (
@@ -84,6 +87,12 @@ func (p *encoder) write(o *Outcome) {
 	}
 	if o.Stalled {
 		flags |= entryStalled
+	}
+	if o.Own {
+		flags |= entryOwn
+	}
+	if o.Restored {
+		flags |= entryRestored
 	}
 	if slices.ContainsFunc(o.To, func(r Recipient) bool { return r.Tenant != "" }) {
 		flags |= entryShared
@@ -254,6 +263,7 @@ func (r *decoder) head() bool {
 		r.id.session, r.id.serial = binary.LittleEndian.Uint64(b), uint32(r.number())
 	}
 	o.Tagged, o.Delayed, o.Stalled = r.flags&entryTagged != 0, r.flags&entryDelayed != 0, r.flags&entryStalled != 0
+	o.Own, o.Restored = r.flags&entryOwn != 0, r.flags&entryRestored != 0
 	for _, w := range [...]*string{&o.Pod, &o.Tenant, &o.Route, &o.Verdict, &o.Rule, &o.TLS, &o.Enhanced, &o.Server} {
 		*w = r.word()
 	}

@@ -45,8 +45,8 @@ type Log struct {
 type Result struct {
 	Mail []Outcome // the newest first
 	// Counts is the number of outcomes by Ending, regardless of Query.Verdict, Shadow, Would and Shown. Without
-	// Query.Attempts, each pod counts the attempts of a held message once, and so do the stores. Nil unless
-	// Query.Count was set.
+	// Query.Attempts, each pod counts the attempts of a held message once, and so do the stores. Our own mail
+	// is not counted. Nil unless Query.Count was set.
 	Counts map[Ending]int
 	// Shadowed is how many of those Query.Shadow finds. Pods of earlier versions do not count them.
 	Shadowed int

@@ -52,6 +52,10 @@ type Outcome struct {
 
 	Relay Relay // zero unless IsOutgoing
 
+	// Own means that nobody has sent the message to us: it is a digest, a notice or, with Restored, a copy from the vault.
+	// Mail that the vault has held or spooled is still its sender's. Versions before 0.13.0 have recorded neither.
+	Own, Restored bool `json:"-"`
+
 	// Content is the same at each attempt that has brought the whole message (Ring.HashContent); 0: not known.
 	Content   uint32 `json:"-"`
 	Duplicate bool   `json:"-"` // it had been delivered before

@@ -130,7 +130,7 @@ func (f *finder) inspect(r *decoder) {
 	if !r.head() || f.hold && r.flags&entryHeld == 0 || !f.isNew(position{r.at, r.id}) {
 		return
 	}
-	counts := r.at >= f.countDepth.end()
+	counts := r.at >= f.countDepth.end() && !o.Own
 	if f.broad && r.flags&entryShared == 0 {
 		o.To = o.To[:0] // they are those of the entry before
 		theirs := f.all || f.hasTenant(o.Tenant, r.at)

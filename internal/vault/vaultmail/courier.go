@@ -74,7 +74,7 @@ func (c *Courier) Restore(ctx context.Context, e vault.Entry, attached bool) (wi
 			return r, err
 		}
 		m.Mail.From, m.Mail.Ret, m.Mail.EnvID = wire.Path{}, "", ""
-		m.To, m.Client = []wire.Rcpt{{To: m.To[0].To}}, nil
+		m.To, m.Client, m.Restored = []wire.Rcpt{{To: m.To[0].To}}, nil, true
 		if attached {
 			m.Content = attach(m.Content, &e.Card, c.Sender(), string(m.To[0].To.Bytes()))
 		}
