@@ -10,7 +10,6 @@ import (
 	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
 	"sluice/internal/mail/sessionid"
-	"sluice/policy"
 	"sluice/tracking"
 )
 
@@ -21,8 +20,8 @@ func (m patchyMail) FindRecent(ctx context.Context, id string) (*tracking.Outcom
 	return m.Recent(ctx, id), []tracking.Pod{gone}
 }
 
-func (m patchyMail) WhatIf(ctx context.Context, owner string, t policy.Thresholds) tracking.WhatIf {
-	w := m.Mail.WhatIf(ctx, owner, t)
+func (m patchyMail) WhatIf(ctx context.Context, owners []string, try tracking.Trial) tracking.WhatIf {
+	w := m.Mail.WhatIf(ctx, owners, try)
 	w.Pods = append(w.Pods, gone)
 	return w
 }

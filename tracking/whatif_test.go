@@ -1,6 +1,8 @@
 package tracking
 
 import (
+	"context"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"testing"
@@ -9,8 +11,12 @@ import (
 	"sluice/policy"
 )
 
-func thresholds(tag, quarantine, reject float64) policy.Thresholds {
-	return policy.Thresholds{Tag: &tag, Quarantine: &quarantine, Reject: &reject}
+func thresholds(tag, quarantine, reject float64) Trial {
+	return under(policy.Thresholds{Tag: &tag, Quarantine: &quarantine, Reject: &reject})
+}
+
+func under(t policy.Thresholds) Trial {
+	return func(to Recipient) policy.Action { return to.Weight.Under(t, to.Score) }
 }
 
 func TestWhatIf(t *testing.T) {
@@ -43,16 +49,16 @@ func TestWhatIf(t *testing.T) {
 	for i := range 3 {
 		add(i%2, day(1).Add(time.Duration(i)*time.Hour), Outcome{Verdict: "held", Hold: "k", To: to("ann@school.test", 11, policy.Weight{Action: policy.Quarantine})})
 	}
-	got := logs[0].WhatIf(t.Context(), "school.test", thresholds(4, 8, 20))
+	got := logs[0].WhatIf(t.Context(), []string{"school.test"}, thresholds(4, 8, 20))
 	got.Pods = nil
 	want := WhatIf{
-		Since: noon.Add(-7 * 24 * time.Hour), Messages: 6,
+		Since: time.UnixMilli(day(7).UnixMilli()), Messages: 6,
 		Before: map[policy.Action]int{policy.Deliver: 2, policy.Tag: 1, policy.Quarantine: 1, policy.Reject: 2},
 		After:  map[policy.Action]int{policy.Deliver: 1, policy.Tag: 1, policy.Quarantine: 3, policy.Reject: 1},
 		Changed: []Change{
-			{"M4.1", policy.Deliver, policy.Tag},
-			{"M3.1", policy.Reject, policy.Quarantine},
-			{"M2.1", policy.Tag, policy.Quarantine},
+			{"M4.1", day(1).UnixMilli(), "", 5, policy.Deliver, policy.Tag},
+			{"M3.1", day(2).UnixMilli(), "", 15, policy.Reject, policy.Quarantine},
+			{"M2.1", day(3).UnixMilli(), "", 9, policy.Tag, policy.Quarantine},
 		},
 	}
 	for _, counts := range []map[policy.Action]int{got.Before, got.After} {
@@ -66,7 +72,64 @@ func TestWhatIf(t *testing.T) {
 		t.Errorf("\n got %+v\nwant %+v", got, want)
 	}
 	nodes[1].silent = true
-	if got := logs[0].WhatIf(t.Context(), "school.test", thresholds(4, 8, 20)); got.Messages != 5 || got.Pods[1].OK {
+	if got := logs[0].WhatIf(t.Context(), []string{"school.test"}, thresholds(4, 8, 20)); got.Messages != 5 || got.Pods[1].OK {
 		t.Errorf("with a silent pod: %+v", got)
+	}
+}
+
+func TestWhatIfCountsEachStoredMessageOnce(t *testing.T) {
+	scored := func(n int, ago time.Duration) *Outcome {
+		o := ordinary(n, noon.Add(-ago))
+		o.To, o.Content = []Recipient{{Address: "ann@school.test", Code: 250, Score: 5}}, uint32(n)
+		return o
+	}
+	var week []*Outcome
+	for n := range 2*maxLimit + 500 {
+		week = append(week, scored(1+n, time.Duration(n)*time.Minute))
+	}
+	deferred, released, digest := scored(9001, time.Hour), scored(9002, time.Hour), scored(9003, time.Hour)
+	deferred.Verdict, deferred.Content, deferred.From = "deferred_by_server", week[0].Content, week[0].From
+	released.ReleaseOf, digest.Own = week[1].ID, true
+	d := newDepot("eu")
+	d.putAs(classSmall, segmentOf(scored(9004, 8*24*time.Hour)))
+	for _, o := range append(week[:3:3], deferred, released, digest) { // the first three as during a merge
+		d.putAs(classSmall, segmentOf(o))
+	}
+	d.putAs(classFull, segmentOf(week...))
+	restarted := podOn(atNoon(), d)
+	restarted.ring.Add(week[0])
+	got := restarted.WhatIf(t.Context(), everybody, thresholds(4, 8, 20))
+	if got.Messages != len(week) || got.After[policy.Tag] != len(week) || len(got.Changed) != maxChanges || got.Incomplete {
+		t.Errorf("%d messages, %v, %d named, incomplete: %t", got.Messages, got.After, len(got.Changed), got.Incomplete)
+	}
+}
+
+func TestWhatIfSaysThatTheWeekIsIncomplete(t *testing.T) {
+	withoutStores := NewLog(New(atNoon()), nil, nil)
+	if got := withoutStores.WhatIf(t.Context(), everybody, thresholds(4, 8, 20)); !got.Incomplete || !got.Since.Equal(noon) {
+		t.Errorf("after a restart without stores: %+v", got)
+	}
+	young := newDepot("eu")
+	young.putAs(classSmall, segmentOf(ordinary(1, noon.Add(-time.Hour))))
+	if got := podOn(atNoon(), young).WhatIf(t.Context(), everybody, thresholds(4, 8, 20)); !got.Incomplete || !got.Since.Equal(noon.Add(-time.Hour)) {
+		t.Errorf("with a new store: %+v", got)
+	}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if got := podOn(atNoon(), newDepot("eu")).WhatIf(ended, everybody, thresholds(4, 8, 20)); !got.Incomplete {
+		t.Errorf("without time to read: %+v", got)
+	}
+}
+
+func TestWhatIfOfAnOlderPodIsAnswered(t *testing.T) {
+	o := ordinary(1, noon)
+	o.To = []Recipient{{Address: "ann@school.test", Code: 250, Score: 5}}
+	var got struct {
+		Before, After [policy.Actions]int
+		Changed       []Change
+	}
+	answer := one(atNoon(), o).answerWhatIf(t.Context(), []byte(`{"Owner":"school.test","Thresholds":{"tag":4},"Since":1}`))
+	if err := json.Unmarshal(answer, &got); err != nil || got.Before[policy.Deliver] != 1 || got.After[policy.Tag] != 1 || len(got.Changed) != 1 {
+		t.Errorf("%s: %v", answer, err)
 	}
 }

@@ -53,9 +53,7 @@ func (c *Pages) saveSection(q *web.Call, owner, section string) (any, error) {
 	switch try := q.Form("do") == "try"; {
 	case err != nil:
 	case try && page.Section == "spam" && page.May["thresholds"]:
-		t := c.setup.Changed(owner).Thresholds
-		_ = json.Unmarshal(in["thresholds"], &t) // empty if none has changed
-		page.WhatIf, err = c.compare(q, owner, c.withThresholds(owner, t))
+		page.WhatIf, err = c.trySection(q, owner, in)
 	case try && page.Section == "domains" && (q.Form("servers") == "" || slices.Contains(q.PostForm["reset"], "servers")):
 		err = web.BadInput("servers", "Enter the servers to test. Those that Reset brings back are tested when you save.")
 	case try && page.Section == "domains" && page.May["servers"]:

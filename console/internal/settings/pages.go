@@ -43,7 +43,7 @@ func (c *Pages) judgedBy(r *web.Rights) *Pages {
 //go:embed pages
 var pageFiles embed.FS
 
-var templates = web.NewTemplates(pageFiles, "banned", "form", "advanced")
+var templates = web.NewTemplates(pageFiles, "banned", "form", "advanced", "trial")
 
 // Subject returns the routes and the templates.
 func (c *Pages) Subject() web.Subject {

@@ -90,16 +90,19 @@ func (v *view) ReleaseWord() string {
 
 // Headline names the ending with the largest increase under the other thresholds.
 func (w *comparison) Headline() string {
-	if len(w.Changed) == 0 {
+	switch {
+	case w.Messages == 0:
+		return "There is no mail to show what would have been different"
+	case len(w.Changed) == 0:
 		return "Nothing would have been different"
 	}
-	word, n := "", 0
+	headline, n := "Some messages would have been treated differently", 0
 	for _, e := range tracking.Endings {
 		if more := w.sum(w.After, e) - w.sum(w.Before, e); more > n {
-			word, n = web.NameEnding(e), more
+			headline, n = strconv.Itoa(more)+" more would have been "+web.NameEnding(e), more
 		}
 	}
-	return strconv.Itoa(n) + " more would have been " + word
+	return headline
 }
 
 // IsGroup reports whether an owner is a group.

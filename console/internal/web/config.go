@@ -57,7 +57,7 @@ type Mail interface {
 	Search(ctx context.Context, q tracking.Query) (tracking.Result, error)
 	Get(ctx context.Context, id string, owners ...string) (*tracking.Outcome, []tracking.Pod)
 	Recent(ctx context.Context, id string) *tracking.Outcome
-	WhatIf(ctx context.Context, owner string, t policy.Thresholds) tracking.WhatIf
+	WhatIf(ctx context.Context, owners []string, try tracking.Trial) tracking.WhatIf
 }
 
 // Book has the settings and lists that people have changed. *settings.Book implements it.
