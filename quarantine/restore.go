@@ -39,8 +39,9 @@ type Restored struct {
 
 // A Failure says why one copy was not restored.
 type Failure struct {
-	ID    string `json:"id"`
-	Reply string `json:"reply"`
+	ID      string `json:"id"`
+	Subject string `json:"-"` // "": it has none, or the copy does not open
+	Reply   string `json:"reply"`
 }
 
 // A DeferredError means that the mailbox's server takes no copy at present.
@@ -67,9 +68,9 @@ func (d *Desk) Restore(ctx context.Context, r Restoration) (Restored, error) {
 		if i > 0 && (ctx.Err() != nil || d.Now().Sub(began) >= restoreTime) {
 			break
 		}
-		why, err := d.restoreOne(context.WithoutCancel(ctx), &r, id)
-		if deferred, is := errors.AsType[*DeferredError](err); is && len(r.IDs) > 0 {
-			why, err = deferred.Reply, nil
+		failure, err := d.restoreOne(context.WithoutCancel(ctx), &r, id)
+		if _, isDeferred := errors.AsType[*DeferredError](err); isDeferred && len(r.IDs) > 0 {
+			err = nil
 		}
 		if err != nil && i == 0 {
 			return Restored{}, err
@@ -78,10 +79,10 @@ func (d *Desk) Restore(ctx context.Context, r Restoration) (Restored, error) {
 			break
 		}
 		done.Left, done.Next = done.Left-1, todo.prefix+id
-		if why == "" {
+		if failure.Reply == "" {
 			done.Restored++
 		} else {
-			done.Failed, done.Failures = done.Failed+1, append(done.Failures, Failure{id, why})
+			done.Failed, done.Failures = done.Failed+1, append(done.Failures, failure)
 		}
 	}
 	if done.Left == 0 {
@@ -166,23 +167,26 @@ var unrestorable = map[error]string{
 	vault.ErrDamaged:    "It is damaged in all stores.",
 }
 
-// restoreOne sends one copy. why is "" if its server has taken it. An error means that it may work later.
-func (d *Desk) restoreOne(ctx context.Context, r *Restoration, id string) (why string, err error) {
+// restoreOne sends one copy. f.Reply is "" if its server has taken it. An error means that it may work later.
+func (d *Desk) restoreOne(ctx context.Context, r *Restoration, id string) (f Failure, err error) {
 	var reply wire.Reply
 	h, err := d.GetStored(ctx, string(vault.Copy), r.Mailbox, id)
 	if err == nil {
 		reply, err = d.access().Restore(ctx, *h.entry, r.Attached)
 	}
+	f = Failure{ID: id, Subject: h.Subject}
 	for known, why := range unrestorable {
 		if errors.Is(goneOr(err), known) {
-			return why, nil
+			f.Reply = why
+			return f, nil
 		}
 	}
-	switch why = "The reply was: " + wordsOf(reply); {
-	case err != nil || reply.Class() == 2:
-		return "", err
-	case reply.Class() == 5:
-		return why, nil
+	if err != nil || reply.Class() == 2 {
+		return f, err
 	}
-	return "", &DeferredError{why}
+	f.Reply = "The reply was: " + wordsOf(reply)
+	if reply.Class() == 5 {
+		return f, nil
+	}
+	return f, &DeferredError{f.Reply}
 }

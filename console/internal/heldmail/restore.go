@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"time"
 
 	"sluice/console/internal/web"
 	"sluice/quarantine"
@@ -73,6 +74,9 @@ func (c *Pages) restorationOf(q *web.Call, in restoreOrder) (r quarantine.Restor
 		return r, web.BadInput("ids", "Choose the messages to restore, or a period.")
 	case len(in.IDs) > web.MaxRows:
 		return r, ErrManyMessages
+	}
+	if minute, err := time.Parse(wallClock, in.Until); err == nil && !q.JSON { // a person means that minute too
+		in.Until = minute.Add(time.Minute).Format(wallClock)
 	}
 	r.Since, r.Until, err = c.PeriodOf(q.Who, in.Since, in.Until)
 	return r, err
