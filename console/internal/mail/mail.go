@@ -103,6 +103,7 @@ func MessageOf(o *tracking.Outcome) Message {
 	m.addDeparture(o)
 	m.addForecast(o)
 	m.addWarnings(o)
+	m.addOwn(o)
 	return m
 }
 
@@ -454,7 +455,9 @@ func (p *MailPage) Tabs() []tab {
 }
 
 // IsCounted reports whether the tabs' numbers can be shown: the list must not contradict them.
-func (p *MailPage) IsCounted() bool { return p.Tabs()[0].N >= len(p.Mail) }
+func (p *MailPage) IsCounted() bool {
+	return p.Tabs()[0].N >= len(slices.DeleteFunc(slices.Clone(p.Mail), Message.IsOwn))
+}
 
 // TabNumber returns the number of a tab. It ends with "+" if there may be more such mail.
 func (v *view) TabNumber(p *MailPage, t tab) string {

@@ -46,7 +46,9 @@ const (
 // ViewStory returns the view for the page of a story.
 func (v *view) ViewStory(s *story) *messageView {
 	if !v.Staff() {
-		return &messageView{tableRow: &tableRow{Message: s.Message, Key: s.ID}, Story: s, Attempt: s}
+		m := &messageView{tableRow: &tableRow{Message: s.Message, Key: s.ID}, Story: s, Attempt: s}
+		v.pages.addEntries(v.Call, m)
+		return m
 	}
 	row := v.pages.rowOfOutcome(v.Call, s.Outcome)
 	v.pages.addJudgement(v.Call.Who, row)
@@ -76,14 +78,19 @@ func (c *Pages) viewForStaff(q *web.Call, row *tableRow, attempt *story) *messag
 	if row.recorded != nil {
 		m.Story = c.tellStory(q, row.outcome)
 	}
-	var err error
-	if m.Entries, err = c.findEntries(q, row); err != nil {
-		m.Wrong = c.log.FailureOf(err)
-	}
+	c.addEntries(q, m)
 	if row.nameSender() != "" {
 		c.addOthers(q, m)
 	}
 	return m
+}
+
+// addEntries asks the quarantine, as the history only knows that the message was held when it came.
+func (c *Pages) addEntries(q *web.Call, m *messageView) {
+	var err error
+	if m.Entries, err = c.findEntries(q, m.tableRow); err != nil {
+		m.Wrong = c.log.FailureOf(err)
+	}
 }
 
 func (c *Pages) addOthers(q *web.Call, m *messageView) {

@@ -87,6 +87,9 @@ func (v *view) listPossible(m *messageView) (can possible) {
 		v.addCopyActions(m.Stored, &can)
 		return can
 	}
+	if m.IsOwn() {
+		return can
+	}
 	if m.Entry() != nil {
 		v.addDecisions(m, &can)
 	}
@@ -307,7 +310,7 @@ func (v *view) addStoryActions(m *messageView, can *possible) {
 	case s.Outgoing != nil:
 		can.forward = v.makeForwarding(s)
 	case s.HasEnding(tracking.Held):
-		if !m.IsPane() || len(m.Entries) > 1 || m.Wrong != nil { // else the pane has all that the link leads to
+		if !m.IsPane() && m.Entry() != nil || len(m.Entries) > 1 || m.Wrong != nil { // else the link leads to nothing new
 			can.decide = makeLink(l.Text("Decide about this message"), v.HeldOf(s))
 		}
 	case s.RetryPath() != "":

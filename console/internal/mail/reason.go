@@ -17,6 +17,21 @@ func (m *Message) addForecast(o *tracking.Outcome) {
 	m.Reason = cmp.Or(account.Forecast(o), m.Reason)
 }
 
+// addOwn begins the reason of Sluice's own mail with what it is, as every list and the API show the reason.
+func (m *Message) addOwn(o *tracking.Outcome) {
+	if !o.Own {
+		return
+	}
+	what := "Sent by Sluice. "
+	if o.Restored {
+		what += "It is a restored copy. "
+	}
+	m.Reason = strings.TrimSuffix(what+m.Reason, ". ")
+}
+
+// IsOwn reports whether Sluice itself has sent the message, so that there is no sender to check, to answer or to list.
+func (m Message) IsOwn() bool { return m.outcome.Own }
+
 func hasFinding(o *tracking.Outcome, rule string) bool {
 	for i := range o.Findings {
 		if o.Findings[i].Rule == rule {

@@ -96,7 +96,7 @@ func (c *Pages) tellStory(q *web.Call, o *tracking.Outcome) *story {
 	if !q.JSON || s.HasEnding(tracking.Waiting) || s.HasEnding(tracking.Held) { // programs need it only for the answer
 		s.course = c.findCourse(q, o)
 	}
-	if !o.IsOutgoing() {
+	if !o.IsOutgoing() && !o.Own {
 		s.Answer = c.answerIn(language.English, o, s.course, s.inviteInAdvance)
 	}
 	s.Causes, s.Report = c.reports.ShowCauses(q, o), c.offerReport(q, o)
@@ -112,7 +112,7 @@ func (s *story) listTelling() []line {
 
 // IsClean reports whether a message was checked and delivered, and no rule has decided.
 func (s *story) IsClean() bool {
-	return s.Size > 0 && s.Ending == tracking.Delivered && s.Rule == "" && !isReleased(s.Outcome)
+	return s.Size > 0 && s.Ending == tracking.Delivered && s.Rule == "" && !isReleased(s.Outcome) && !s.IsOwn()
 }
 
 // letThrough adds one of the remedies, and shows the story again.

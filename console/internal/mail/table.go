@@ -252,7 +252,7 @@ func (t *table) Tabs() []tab {
 func (t *table) IsCounted() bool {
 	counted := 0
 	for _, row := range t.Rows {
-		if !row.isSentOn() && row.held == nil {
+		if !row.isSentOn() && !row.IsOwn() && row.held == nil {
 			counted++
 		}
 	}

@@ -152,6 +152,9 @@ const maxCopyLinks = 8
 
 // StoredOf returns the links to a story's waiting message, or to its copies.
 func (v *view) StoredOf(s *story) (links []storedLink) {
+	if s.IsOwn() {
+		return nil
+	}
 	if s.Outgoing != nil {
 		return v.sentCopyOf(s)
 	}

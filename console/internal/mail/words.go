@@ -110,11 +110,14 @@ func (s *story) Then() string {
 	if s.Verdict == spooled {
 		return "It was stored here, to be delivered as soon as the mail server takes it."
 	}
+	if s.IsOwn() && !s.hasArrived() {
+		return "Nobody has received it."
+	}
 	switch findToldEnding(s.Outcome) {
 	case tracking.Delivered, tracking.Marked:
 		return "The mail server has accepted it. If it is not in the inbox, look in the spam folder."
 	case tracking.Held:
-		return "It will be delivered if somebody wants it."
+		return "" // only the quarantine knows what has become of it
 	case tracking.Waiting:
 		return "Its sender’s server will try again by itself, mostly within half an hour."
 	}

@@ -99,6 +99,9 @@ func (c *Pages) readArrivals(ctx context.Context, page *hoursPage, query trackin
 		}
 		for i := range found.Mail {
 			o := &found.Mail[i]
+			if o.Own { // as in tracking.Result.Counts
+				continue
+			}
 			if o.IsHashed() {
 				hashed++
 			} else if o.Hold == "" {

@@ -181,5 +181,5 @@ func (c *Pages) MayReportFile(q *web.Call) bool {
 
 // HasContent reports whether an outcome is that of a whole incoming message which will not come again by itself.
 func HasContent(o *tracking.Outcome) bool {
-	return !o.IsOutgoing() && o.Size > 0 && (o.Ending() != tracking.Waiting || o.Verdict == "spooled") && o.Verdict != "refused_by_server" && o.Verdict != "taken"
+	return !o.IsOutgoing() && !o.Own && o.Size > 0 && (o.Ending() != tracking.Waiting || o.Verdict == "spooled") && o.Verdict != "refused_by_server" && o.Verdict != "taken"
 }

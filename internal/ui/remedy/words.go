@@ -16,13 +16,13 @@ type Sentence struct{ Text, First, Second string }
 // SPFDomain returns the name that SPF was asked about (RFC 7208 section 2.4).
 func SPFDomain(o *tracking.Outcome) string { return cmp.Or(policy.DomainOf(o.From), o.Helo) }
 
-// DescribeSender says who has sent a message, and whether its From is proven. It is zero for outgoing mail, and for a
-// delivery from the vault, which is not authenticated again.
+// DescribeSender says who has sent a message, and whether its From is proven. It is zero for outgoing and our own mail,
+// and for a delivery from the vault, which is not authenticated again.
 func DescribeSender(o *tracking.Outcome) Sentence {
 	has := func(rule string) bool {
 		return slices.ContainsFunc(o.Findings, func(f tracking.Finding) bool { return f.Rule == rule })
 	}
-	if !o.Peer.IsValid() || o.IsOutgoing() || o.ReleaseOf != "" || has("spool.waited") {
+	if !o.Peer.IsValid() || o.IsOutgoing() || o.Own || o.ReleaseOf != "" || has("spool.waited") {
 		return Sentence{}
 	}
 	text, domain := "Nothing proves the address in From: this message came from {1}.", ""
