@@ -26,7 +26,10 @@ func TestTrialHeedsSensitivityAndLowerLevels(t *testing.T) {
 	want := func(question string, after map[string]int) {
 		t.Helper()
 		got := decode[struct{ After map[string]int }](t, it.send("POST", "/what-if", question))
-		if !maps.Equal(got.After, after) {
+		if _, has := got.After["reject"]; !has {
+			t.Errorf("%s lacks an action: %v", question, got.After)
+		}
+		if maps.DeleteFunc(got.After, func(_ string, n int) bool { return n == 0 }); !maps.Equal(got.After, after) {
 			t.Errorf("%s gives %v, want %v", question, got.After, after)
 		}
 	}
@@ -39,6 +42,8 @@ func TestTrialHeedsSensitivityAndLowerLevels(t *testing.T) {
 	want(`{"owner": "tenant:school", "thresholds": {"tag": 4}}`, map[string]int{"tag": 1, "deliver": 1})
 	want(`{"owner": "tenant:school", "sensitivity": "strict"}`, map[string]int{"tag": 1, "deliver": 1})
 	want(`{"owner": "tom@school.test", "thresholds": {"tag": 4}}`, map[string]int{"tag": 1})
+	it.send("PATCH", "/settings/"+ann, `{"thresholds": {"quarantine": 7}}`)
+	want(`{"owner": "tenant:school", "thresholds": {"reject": 30}}`, map[string]int{"tag": 1, "deliver": 1})
 	if r := it.send("POST", "/what-if", `{"owner": "tenant:school", "sensitivity": "lax"}`); r.Code != http.StatusBadRequest {
 		t.Errorf("an unknown sensitivity: %d %s", r.Code, r.Body)
 	}

@@ -18,7 +18,7 @@ import (
 // have done.
 type WhatIf struct {
 	Since      time.Time // all mail from then on was tried, unless one of Pods did not answer
-	Incomplete bool      // Since is less than 7 days ago
+	Incomplete bool      // Since is less than 7 days ago, or one of Pods did not answer
 	Hashed     bool      // some recipients' addresses were hashes (Config.Hashed)
 	Messages   int
 	Before     map[policy.Action]int
@@ -58,15 +58,19 @@ func (l *Log) WhatIf(ctx context.Context, owners []string, try Trial) WhatIf {
 	now := l.ring.config.Now()
 	q := Query{Owners: owners, Since: now.Add(-whatIfTime), Limit: maxLimit}
 	w := WhatIf{Since: now, Before: map[policy.Action]int{}, After: map[policy.Action]int{}}
+	for a := range policy.Action(policy.Actions) { // the API names them all
+		w.Before[a], w.After[a] = 0, 0
+	}
 	tried := map[uint64]bool{}
-	for len(tried) < maxTried {
+	for w.Messages < maxTried {
 		found, err := l.Search(ctx, q)
 		if err != nil {
 			break
 		}
 		for i := range found.Mail {
 			o := &found.Mail[i]
-			if c, key := o.rejudge(try), o.hashMessage(); c != nil && !tried[key] {
+			comesAgain := o.Ending() == Waiting || o.Ending() == Held // else an equal message is another one
+			if c, key := o.rejudge(try), o.hashMessage(); c != nil && !(comesAgain && tried[key]) {
 				tried[key], w.Hashed = true, w.Hashed || o.IsHashed()
 				w.add(*c)
 			}
@@ -80,7 +84,7 @@ func (l *Log) WhatIf(ctx context.Context, owners []string, try Trial) WhatIf {
 		before := &matcher{since: q.Since.Add(-whatIfTime).UnixMilli(), until: now.UnixMilli()}
 		w.Since = time.UnixMilli(max(w.Since.UnixMilli(), l.archive.findBeginning(ctx, before, w.Pods, now)))
 	}
-	w.Incomplete = w.Since.After(q.Since)
+	w.Incomplete = w.Since.After(q.Since) || slices.ContainsFunc(w.Pods, func(p Pod) bool { return !p.OK })
 	return w
 }
 
@@ -106,7 +110,7 @@ func (o *Outcome) hashMessage() uint64 {
 // rejudge returns the action that was chosen and the one that the trial gives, for the first recipient for whom they
 // differ, or else for the last one. It returns nil if thresholds for incoming mail had no say in this attempt.
 func (o *Outcome) rejudge(try Trial) (c *Change) {
-	if o.IsOutgoing() || o.Own || o.Arrival() != "" || slices.Contains([]string{"aborted", "greylisted", "taken"}, o.Verdict) {
+	if o.IsOutgoing() || o.Own || o.Duplicate || o.Arrival() != "" || slices.Contains([]string{"aborted", "greylisted", "taken"}, o.Verdict) {
 		return nil
 	}
 	for _, to := range o.To {

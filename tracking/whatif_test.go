@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/testkit/storetest"
 	"sluice/policy"
 )
 
@@ -89,6 +90,7 @@ func TestWhatIfCountsEachStoredMessageOnce(t *testing.T) {
 	}
 	deferred, released, digest := scored(9001, time.Hour), scored(9002, time.Hour), scored(9003, time.Hour)
 	deferred.Verdict, deferred.Content, deferred.From = "deferred_by_server", week[0].Content, week[0].From
+	week[5].Content, week[5].From = week[4].Content, week[4].From // a device has sent the same again
 	released.ReleaseOf, digest.Own = week[1].ID, true
 	d := newDepot("eu")
 	d.putAs(classSmall, segmentOf(scored(9004, 8*24*time.Hour)))
@@ -113,6 +115,11 @@ func TestWhatIfSaysThatTheWeekIsIncomplete(t *testing.T) {
 	young.putAs(classSmall, segmentOf(ordinary(1, noon.Add(-time.Hour))))
 	if got := podOn(atNoon(), young).WhatIf(t.Context(), everybody, thresholds(4, 8, 20)); !got.Incomplete || !got.Since.Equal(noon.Add(-time.Hour)) {
 		t.Errorf("with a new store: %+v", got)
+	}
+	down := newDepot("eu")
+	down.set(0, func(string, string) error { return storetest.ErrDown })
+	if got := podOn(atNoon(), down).WhatIf(t.Context(), everybody, thresholds(4, 8, 20)); !got.Incomplete {
+		t.Errorf("with a store that is down: %+v", got)
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -16,7 +16,7 @@ import (
 // A comparison shows what other thresholds, or another sensitivity, would have done with the mail of the last days.
 type comparison struct {
 	Since      time.Time             `json:"since"`
-	Incomplete bool                  `json:"incomplete"`       // the week's mail before Since was not tried
+	Incomplete bool                  `json:"incomplete"`       // some mail of the week was not tried
 	Hashed     bool                  `json:"hashed,omitempty"` // so the settings of some mailboxes and groups are not known
 	Messages   int                   `json:"messages"`
 	Before     map[policy.Action]int `json:"before"` // messages by action
@@ -108,18 +108,28 @@ func (c *Pages) compare(q *web.Call, owner string, tried strictness) (*compariso
 	return with, nil
 }
 
-// makeTrial judges each recipient by what would be in force for his mailbox if the owner had the tried values.
+// makeTrial judges each recipient by what would be in force for his mailbox if the owner had the tried values. If today's
+// values give the same, his mail keeps its action: a difference would come from an earlier change of the week.
 func (c *Pages) makeTrial(owner string, tried strictness) tracking.Trial {
-	byAddress := map[string]strictness{}
+	type pair struct{ today, tried strictness }
+	today, byAddress := c.findStrictness(owner), map[string]pair{}
 	return func(to tracking.Recipient) policy.Action {
-		s, isKnown := byAddress[to.Address]
+		his, isKnown := byAddress[to.Address]
 		if !isKnown {
-			s = c.passDown(owner, tried, tracking.QuoteAddress(to.Address))
-			byAddress[strings.Clone(to.Address)] = s // or it keeps its whole page of the history in memory
+			address := tracking.QuoteAddress(to.Address)
+			his = pair{c.passDown(owner, today, address), c.passDown(owner, tried, address)}
+			byAddress[strings.Clone(to.Address)] = his // or it keeps its whole page of the history in memory
 		}
-		to.Weight.Sensitivity = policy.Sensitivity(s.Sensitivity).Factor()
-		return to.Weight.Under(s.Thresholds, to.Score)
+		if action := his.tried.judge(to); action != his.today.judge(to) {
+			return action
+		}
+		return to.Weight.Action
 	}
+}
+
+func (s strictness) judge(to tracking.Recipient) policy.Action {
+	to.Weight.Sensitivity = policy.Sensitivity(s.Sensitivity).Factor()
+	return to.Weight.Under(s.Thresholds, to.Score)
 }
 
 // passDown lays the own values of the levels between an owner and an address over the tried ones.
