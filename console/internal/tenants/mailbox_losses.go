@@ -2,6 +2,7 @@ package tenants
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"sluice/console/internal/web"
@@ -9,6 +10,7 @@ import (
 	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
+	"sluice/tracking"
 )
 
 // findLosses returns what a plan would hide: of the addresses that leave the list, or lead to another mailbox.
@@ -88,8 +90,8 @@ func (c *Pages) planRename(q *web.Call, list mailboxes.List, m mailboxes.Mailbox
 	if err := list.Check(mailboxes.Mailbox{Address: address}); err != nil {
 		return nil, web.BadInput("new_address", err.Error())
 	}
-	old := m.Address
-	if holder := c.setup.RecordOwner(address); holder != old && (holder != address || list.Has(address)) {
+	old, holder := m.Address, c.setup.RecordOwner(address)
+	if holder != old && (holder != address || list.Has(address)) {
 		return nil, errSomebodys
 	}
 	if saved, _ := findEdited(list, old); saved != nil && saved.Group == "" { // a group's members may name only the old address
@@ -107,8 +109,31 @@ func (c *Pages) planRename(q *web.Call, list mailboxes.List, m mailboxes.Mailbox
 	if _, isRename := c.gate.Foresee(plan)(old); !isRename { // only then do her lists go along
 		return nil, errSomebodys
 	}
-	return plan, c.gate.CheckExists(q, "new_address", address, true)
+	if err := c.gate.CheckExists(q, "new_address", address, true); err != nil {
+		return nil, err
+	}
+	if holder != old && mailaddr.Fold(q.Form("seen_address")) != address && c.mayHaveHadMail(q.Context(), address) {
+		return nil, errHasHadMail
+	}
+	return plan, nil
 }
+
+// errHasHadMail is a question: nobody has to be listed, so only the admin can tell a colleague's address from one that
+// was made for the rename some days ago.
+var errHasHadMail = web.Conflict("new_address", "This address seems to get mail already. If it is a colleague’s, both would share their mail and roles, and renaming back would not part them. Confirm only if it is the same person’s.")
+
+// mayHaveHadMail reports whether the history or the vault has mail for an address, or cannot tell.
+func (c *Pages) mayHaveHadMail(ctx context.Context, address string) bool {
+	found, err := c.mail.Search(ctx, tracking.Query{Owners: []string{address}, Limit: 1})
+	if err != nil || len(found.Mail) > 0 {
+		return true
+	}
+	belongings, err := c.held.FindBelongings(ctx, []string{address})
+	return err != nil || len(belongings) > 0
+}
+
+// AsksAboutAddress reports whether saving the form again confirms its new address.
+func (p *mailboxPage) AsksAboutAddress() bool { return p.Wrong == errHasHadMail }
 
 // nameAliases names those that lead to an address, as far as p may see them.
 func (c *Pages) nameAliases(p *web.Person, address string) string {

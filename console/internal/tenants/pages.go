@@ -17,6 +17,7 @@ type Pages struct {
 	gate     *web.Gate
 	log      *web.Log
 	Site     web.Site
+	mail     web.Mail
 	backend  backend.Site[web.Tenant, web.DNSRecord]
 	settings *settings.Pages
 	held     *heldmail.Pages
@@ -29,7 +30,7 @@ type Pages struct {
 func New(from *web.Core, settingPages *settings.Pages, held *heldmail.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
-		Site: from.Config.Site, backend: from.Backend, settings: settingPages, held: held,
+		Site: from.Config.Site, mail: from.Config.Mail, backend: from.Backend, settings: settingPages, held: held,
 	}
 }
 

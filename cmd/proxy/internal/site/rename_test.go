@@ -154,6 +154,18 @@ func TestRenameRefusesAnAddress(t *testing.T) {
 	})
 }
 
+func TestRenameAsksAboutAnAddressWithMail(t *testing.T) {
+	withAdmin(t, func(l *life, it string, _ *int) {
+		l.must(it, editX+`{"add": ["jo@a.test"]}`, nil)
+		l.give(vault.Held, "joy@a.test", "one")
+		page := l.rename(it, "jo@a.test", "joy@a.test")
+		l.wantWords(page, "seems to get mail already", `name="seen_address" value="joy@a.test"`, ">Confirm<")
+		l.wantMailbox("jo@a.test", "[] []/")
+		confirmed := url.Values{"address": {"jo@a.test"}, "new_address": {"joy@a.test"}, "seen_address": {"joy@a.test"}}
+		l.wantWords(l.browse(it, listOfX, confirmed), "Renamed to joy@a.test")
+	})
+}
+
 func TestANamesakeOperatorRevivesNoToken(t *testing.T) {
 	inSchool(t, func(l *life, _ *customer) {
 		l.withStaff()
