@@ -53,7 +53,7 @@ func TestStoryOfHeldMailAsksTheQuarantine(t *testing.T) {
 	w := newWorld(t)
 	o := hold(outcome(time.Minute, "4F4HGT0NQ0Y61.1", "held", "a@lure.test", ann), "Al", "An offer", "learned.score", 11)
 	w.ring.Add(o)
-	const gone = "It was deleted, its sender was blocked, or it has waited too long."
+	const gone = "It was deleted or passed on, its sender was blocked, or it has waited too long."
 	readers := []*visitor{w.as("user", "it@school.test"), w.as("user", ann)}
 	for _, v := range readers {
 		wantTexts(t, text(v.get("/mail/"+o.ID)), []string{"last tried", "Decide about this message"}, gone)

@@ -154,7 +154,7 @@ func (v *view) tellPart(m *messageView, s *story) verdict {
 	case s.Outgoing != nil:
 		head, then = s.OutgoingEnd(), s.outgoingThen()
 	case s.HasEnding(tracking.Held) && m.Wrong == nil: // the quarantine was asked, and has no entry
-		then = "It was deleted, its sender was blocked, or it has waited too long."
+		then = "It was deleted or passed on, its sender was blocked, or it has waited too long."
 	}
 	told := verdict{Class: row.Class(), Head: l.Text(head), Why: row.explain(l), Then: l.Text(then), To: s.To, File: s.File(), IsGrave: s.Phishing}
 	if s.Would != "" || s.WouldDelay {

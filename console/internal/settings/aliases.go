@@ -31,7 +31,7 @@ func (c *Pages) importAliases(q *web.Call, owner string) (any, error) {
 	}
 	preview := &imports.Preview{Kind: settings.Alias, Adds: q.Form("adds") != "" || file != "" && !q.PostForm.Has("seen")}
 	if file != "" {
-		text = file + findTyped(text, c.setup.Changed(owner).Aliases)
+		text = findTyped(text, c.setup.Changed(owner).Aliases) + file // the file's headings must not count for typed lines
 	} else if q.PostForm.Has("was.list") {
 		page := c.openSection(q, owner, "aliases")
 		if _, err := q.Merge(page.Shown()); err != nil {
@@ -59,13 +59,13 @@ func (c *Pages) importAliases(q *web.Call, owner string) (any, error) {
 	})
 }
 
-// findTyped returns the lines of the field that are no saved aliases, each after a line break. With the saved ones, a
+// findTyped returns the lines of the field that are no saved aliases, each with a line break. With the saved ones, a
 // file could not give an alias another mailbox.
 func findTyped(field string, saved map[string]string) string {
 	var typed strings.Builder
 	for line := range strings.SplitSeq(field, "\n") {
 		if alias, to, _ := strings.Cut(line, " "); line != "" && (to == "" || saved[alias] != to) {
-			typed.WriteString("\n" + line)
+			typed.WriteString(line + "\n")
 		}
 	}
 	return typed.String()

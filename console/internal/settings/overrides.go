@@ -25,6 +25,9 @@ func (c *Pages) warnOfOwnValues(q *web.Call, owner string, changes []settings.Ch
 		if lower == owner || !slices.ContainsFunc(changes, overrides) || c.rights.Over(q.Who, lower) < web.Admin {
 			continue
 		}
+		if web.IsMailbox(lower) && c.setup.RecordOwner(lower) != lower { // it leads to a mailbox, whose values count
+			continue
+		}
 		if name := c.setup.NameOwner(lower); !slices.Contains(names, name) {
 			names = append(names, name)
 		}

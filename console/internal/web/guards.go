@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -57,8 +58,8 @@ func (c *Gate) CheckExists(q *Call, field, address string, isNew bool) error {
 	return nil
 }
 
-// checkAlias allows aliases only in the owner's own domains, and new ones only to what the visitor administers. And since whoever gets the mail of an
-// address has its roles, only somebody who could give these roles away may change where it leads.
+// checkAlias allows aliases only in the owner's own domains, and new ones only to what the visitor administers. And since
+// whoever gets the mail of an address has its roles, only somebody who could give these roles away may change where it leads.
 func (c *Gate) checkAlias(a *attempt) error {
 	field := "aliases." + a.Name
 	alias, err := mailaddr.Normal(a.Name)
@@ -79,6 +80,10 @@ func (c *Gate) checkAlias(a *attempt) error {
 		return lackOfRights(field, "This address has more rights than you. Only an operator can change where its mail goes.")
 	case moved.Highest() != Nobody && !c.rights.May(a.who, a.Owner, PeopleRight):
 		return lackOfRights(field, "This address belongs to an admin or the helpdesk. Only those who may appoint them can change where its mail goes.")
+	case slices.Contains(a.who.Addresses, alias):
+		if tenant, _ := c.setup.TenantOf(a.Owner); c.losesOwnRole(a, &mailboxes.Plan{Tenant: tenant}) {
+			return errOwnRole
+		}
 	}
 	return nil
 }
@@ -240,13 +245,18 @@ func (c *Gate) losesOwnRole(a *attempt, plan *mailboxes.Plan) bool {
 	case changes && !own.Listed && !plan.Empties: // see Rights.HasLeft
 		return true
 	}
-	named := map[string]bool{}
-	for _, address := range c.setup.Names(a.Owner, settings.Admin) {
+	owner, named, diverted := policy.TenantOwner+plan.Tenant, map[string]bool{}, []string{}
+	for _, address := range c.setup.Names(owner, settings.Admin) {
 		named[address] = true
 	}
 	for _, change := range a.with {
-		if change.Owner == a.Owner && change.Kind == settings.Admin {
+		switch {
+		case change.Kind == settings.Admin && change.Owner == owner:
 			named[change.Name] = change.Value != ""
+		case change.Kind == settings.Alias && slices.Contains(p.Addresses, change.Name):
+			if to := cmp.Or(change.Value, c.setup.Resolver.FileMailbox(change.Name)); to == change.Name || !slices.Contains(p.Addresses, to) {
+				diverted = slices.Concat(diverted, []string{change.Name}, c.setup.Resolver.AliasesThrough(change.Name))
+			}
 		}
 	}
 	return !slices.ContainsFunc(append([]string{mailbox}, p.Addresses...), func(address string) bool {
@@ -254,7 +264,7 @@ func (c *Gate) losesOwnRole(a *attempt, plan *mailboxes.Plan) bool {
 		if index := c.setup.MailboxIndex(); !changes && index != nil {
 			after.Role = index.Role(plan.Tenant, address)
 		}
-		isHis := !changes || address == mailbox || after.Of == mailbox
+		isHis := (!changes || address == mailbox || after.Of == mailbox) && !slices.Contains(diverted, address)
 		return isHis && (after.Role == mailboxes.Admin || named[address] || slices.Contains(c.setup.Tenant(plan.Tenant).Admins, address))
 	})
 }

@@ -108,7 +108,7 @@ func TestPastedWarningsAndBounces(t *testing.T) {
 func TestSearchForLinksTellsNothingOfOthersMail(t *testing.T) {
 	s := startCorrectedSite(t, "reports: {keep: 1d}\n")
 	admin, user := signIn(t, s.Proxy, "admin", "firm"), signIn(t, s.Proxy, "user", bobAtSchool)
-	times := regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+|dated [^(]*|goes back to [^<]*`)
+	times := regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+|dated [^(]*|goes back to [^<]*|name="once" value="\w+`)
 	askAll := func() (all string) {
 		for _, text := range []string{"evil.test", "evil(.)test", hashFile("invoice")} {
 			for _, u := range []consoleUser{admin, user} {

@@ -88,7 +88,7 @@ func (s *modelSite) listInForce(ops consoleUser, owners []string) map[string]any
 		level := *s.site.OwnLevel(owner)
 		level.Attachments = nil
 		files := ops.fillIn("/rules/"+owner, "")
-		maps.DeleteFunc(files, func(name string, _ []string) bool { return strings.HasPrefix(name, "was.") })
+		maps.DeleteFunc(files, func(name string, _ []string) bool { return strings.HasPrefix(name, "was.") || name == "once" })
 		text, err := json.Marshal(map[string]any{"level": level, "now": ops.now(owner), "may": school.May, "files": files})
 		var parsed any
 		if err != nil || json.Unmarshal(text, &parsed) != nil {

@@ -37,10 +37,14 @@ func TestSaveNamesLowerLevelsWithTheirOwnValue(t *testing.T) {
 		link, _ := l.anyPod().console.SignInLink("operator", "")
 		want(l.anyPod().open(link), "/rules/tenant:", "setting=attachments&default=true&ban.extensions=img", "x")
 
+		l.must(it, editX+`{"add": ["jo@a.test"]}`, nil)
+		l.wantWords(l.rename(it, "jo@a.test", "joy@a.test"), "Renamed")
+		want(it, spam, "reject=21", "joy@a.test")
+
 		for i := range 9 {
 			l.must(it, fmt.Sprintf(`PATCH /settings/u%d@a.test {"thresholds": {"reject": 30}}`, i), nil)
 		}
-		want(it, spam, "reject=20", "jo@a.test, u0@a.test, u1@a.test, u2@a.test, u3@a.test, …")
+		want(it, spam, "reject=20", "joy@a.test, u0@a.test, u1@a.test, u2@a.test, u3@a.test, …")
 	})
 }
 

@@ -94,6 +94,7 @@ func TestAnAdminKeepsHisOwnRole(t *testing.T) {
 	const (
 		dismiss = patchX + `{"admins": ["it@a.test"]}`
 		appoint = patchX + `{"admins": ["it@a.test", "jo@a.test"]}`
+		byAlias = patchX + `{"admins": ["chief@a.test"], "aliases": {"chief@a.test": "jo@a.test"}}`
 		demote  = editX + `{"add": ["jo@a.test"]}`
 		giveUp  = "PUT " + listOfX + ` {"mailboxes": []}`
 		rename  = editX + `{"add": [{"address": "joy@a.test", "addresses": ["jo@a.test"]}]}`
@@ -107,8 +108,12 @@ func TestAnAdminKeepsHisOwnRole(t *testing.T) {
 		"by a reset":                     {[]string{appoint}, patchX + `{"admins": null}`, 409},
 		"another admin's":                {[]string{appoint}, appointJo, 200},
 		"under Staff, but listed":        {[]string{appoint, listJo}, dismiss, 200},
-		"that of his alias":              {[]string{patchX + `{"admins": ["chief@a.test"], "aliases": {"chief@a.test": "jo@a.test"}}`}, dismiss, 409},
+		"that of his alias":              {[]string{byAlias}, dismiss, 409},
 		"for that of his alias":          {[]string{appoint, patchX + `{"aliases": {"chief@a.test": "jo@a.test"}}`}, patchX + `{"admins": ["chief@a.test"]}`, 200},
+		"with his alias":                 {[]string{byAlias}, patchX + `{"aliases": {"chief@a.test": null}}`, 409},
+		"by diverting his alias":         {[]string{byAlias}, patchX + `{"aliases": {"chief@a.test": "bea@a.test"}}`, 409},
+		"beside another alias":           {[]string{byAlias}, patchX + `{"aliases": {"chief@a.test": "jo@a.test", "j@a.test": "jo@a.test"}}`, 200},
+		"with his alias, but listed":     {[]string{byAlias, listJo}, patchX + `{"aliases": {"chief@a.test": null}}`, 200},
 		"in the list":                    {[]string{listJo}, demote, 409},
 		"in the list, but under Staff":   {[]string{listJo, appoint}, demote, 200},
 		"with his mailbox":               {[]string{listJo, appoint}, removeJo, 409},
@@ -163,7 +168,10 @@ func TestAnAdminsAliasStaysInHisDomains(t *testing.T) {
 }
 
 func TestTypedAliasIsAddedWithAFile(t *testing.T) {
-	for _, file := range []string{"info: bea\nhelp: bea", "Alias,Mailbox\r\ninfo@a.test,bea@a.test\r\nhelp@a.test,bea@a.test\r\n"} {
+	for _, file := range []string{
+		"info: bea\nhelp: bea", "Alias,Mailbox\r\ninfo@a.test,bea@a.test\r\nhelp@a.test,bea@a.test\r\n",
+		"Mailbox;Alias\nbea@a.test;info@a.test\nbea@a.test;help@a.test",
+	} {
 		withAdmin(t, func(l *life, it string, _ *int) {
 			l.must(it, patchX+`{"aliases": {"info@a.test": "kim@a.test", "desk@a.test": "kim@a.test"}}`, nil)
 			var body bytes.Buffer
