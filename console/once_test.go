@@ -153,9 +153,9 @@ func TestEveryFormOfAPageIsMarked(t *testing.T) {
 		}
 		for _, form := range forms.FindAllStringSubmatch(v.get(w.pathOf(s.path)).Body.String(), -1) {
 			tag, mark := form[1], form[2]
-			if isStreamed := s.path == web.LearningPath && strings.Contains(tag, "multipart"); isStreamed != (mark == "") {
+			if isStreamed := s.path == web.LearningPath && strings.Contains(tag, "multipart"); (isStreamed || strings.Contains(tag, "search")) != (mark == "") {
 				t.Errorf("%s: %s has the mark %q", s.name, tag, mark)
-			} else if other, is := seen[mark]; is && other != s.name {
+			} else if other, is := seen[mark]; is && other != s.name && mark != "" {
 				t.Errorf("%s and %s have the same mark", other, s.name)
 			}
 			seen[mark] = s.name
@@ -185,6 +185,9 @@ func TestWhatIsNoRepeat(t *testing.T) {
 	restore("a new page", v, 1, "once", "B", "attached", "yes")
 	restore("a script", v, 1)
 	restore("the script again", v, 1)
+	v.press("/mail", "q", "Trip")
+	restore("a reload after a search in another tab", v, 0, "once", "B", "attached", "yes")
+	v.press("/lists/"+ann, "once", "D", "to", "allow", "entries", "friend.test")
 	restore("after another form", v, 1, "once", "B", "attached", "yes")
 
 	w.book.fails = settings.ErrNotSaved

@@ -99,7 +99,7 @@ func TestEndedSessionOutlastsADeadStore(t *testing.T) {
 		bucket := newFaulty("a")
 		w := newWorld(t, bucket)
 		pods := w.grow(2)
-		bucket.down()
+		bucket.set(func(string, string) error { return errSlow })
 		pods[0].EndSession(t.Context(), "ab.A", time.Hour)
 		if !pods[1].HasEnded("ab.A") || pods[1].HasEnded("ab.B") || pods[1].HasEnded("cd.A") {
 			t.Error("the other pod does not know it, or ends more")
