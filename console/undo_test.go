@@ -162,6 +162,23 @@ func TestOneSaveIsOneRow(t *testing.T) {
 	wantTexts(t, text(it.get("/changes")), []string{"Changed again since"}, at)
 	wantTexts(t, text(it.press("/changes", "time", at)), []string{web.ErrChangedAgain.Text})
 	w.wantInForce(before)
+
+	w.save("ops", settings.Change{Owner: ann, Kind: settings.Threshold, Name: "tag", Value: "2"})
+	w.save("ops", settings.Change{Owner: ann, Kind: settings.Threshold, Name: "reject"})
+	it.press("/changes", "time", at) // one part is as it has saved it, and one as it was before
+	w.wantInForce(nil)
+	wantTexts(t, text(it.press("/changes", "time", at)), []string{web.ErrChangedAgain.Text})
+}
+
+func TestOddSenderShieldsNoOtherFromABlock(t *testing.T) {
+	w := newWorld(t)
+	odd, plain := outcome(0, "4F4HGT0NQ0Y71.1", "delivered", "*@odd.test", ann), outcome(0, "4F4HGT0NQ0Y72.1", "delivered", "b@pest.test", ann)
+	w.ring.Add(odd)
+	w.ring.Add(plain)
+	page := text(w.as("user", "it@school.test").press("/mail", "do", "block", "id", odd.ID, "id", plain.ID))
+	if wantTexts(t, page, []string{"Never matches"}); len(w.book.Of(ann, settings.Block)) != 1 {
+		t.Errorf("the blocks: %v", w.book.all())
+	}
 }
 
 func TestImportIsOneShortRow(t *testing.T) {
@@ -176,7 +193,7 @@ func TestImportIsOneShortRow(t *testing.T) {
 	if wantTexts(t, page, []string{"And 5,995 more changes"}, "Older"); countRows(page) != 1 {
 		t.Errorf("%d rows", countRows(page))
 	}
-	wantTexts(t, text(it.get("/changes?q=shop17.")), []string{"shop17.test blocked", "And 5,999 more changes"})
+	wantTexts(t, text(it.get("/changes?q=shop17.")), []string{"shop17.test blocked", "And 5,999 more changes", ">Undo all (6,000)<"})
 	it.undoLatest()
 	w.wantInForce(nil)
 }

@@ -9,10 +9,16 @@ import (
 // A Save is what one call of Put or PutMailboxes has written. No record names it: its records have one author, one
 // origin and consecutive times, and newVersion leaves a gap after them.
 type Save struct {
-	Records []Record // those that the filter selects, the oldest first
-	Kinds   []string // of its changes, also of those that the filter leaves out
+	Records []SavedRecord // those that the filter selects, the oldest first
+	Kinds   []string      // of its changes, also of those that the filter leaves out
 
 	first, last version
+}
+
+// A SavedRecord is a part of a Save.
+type SavedRecord struct {
+	Record
+	Latest string // the value of the same setting's latest record
 }
 
 // Has reports whether a record is of this Save.
@@ -61,6 +67,7 @@ type position struct {
 	version
 	owner   string
 	records packed // the record and those after it
+	latest  packed // the same for the latest record of its setting
 }
 
 func (p position) author() string {
@@ -82,10 +89,14 @@ func (b *Book) listNear(within []string, times []int64) (near []position) {
 	since := max(times[0]-longestSave, horizon(b.now()))
 	for some := range b.groupsSince(within, &since) {
 		for owner, p := range some {
+			var latest packed
 			for r, rest := p.next(); r.raw != nil; r, rest = rest.next() {
+				if r.flags&replaced == 0 {
+					latest = p
+				}
 				at := r.version.time
 				if at >= since && r.kind != choiceNumber && hasBetween(times, at-longestSave, at+longestSave) { // a choice has no time of its own
-					near = append(near, position{r.version, owner, p})
+					near = append(near, position{r.version, owner, p, latest})
 				}
 				p = rest
 			}
@@ -110,7 +121,8 @@ func (b *Book) newSave(f Filter, records []position) Save {
 			continue
 		}
 		if held := b.shownSince(f, p.owner, r.kind); p.time >= held {
-			s.Records = append(s.Records, r.export(p.owner, older.since(held)))
+			latest, _ := p.latest.next()
+			s.Records = append(s.Records, SavedRecord{r.export(p.owner, older.since(held)), latest.export(p.owner, nil).Value})
 		}
 	}
 	return s

@@ -66,7 +66,7 @@ func TestSavesOfOthersStayApart(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	both := b.Saves(Filter{}, b.now().Add(time.Microsecond))
-	if len(both) != 2 || both[0].Records[0].Name != "pod.test" || both[1].Has(both[0].Records[0]) {
+	if len(both) != 2 || both[0].Records[0].Name != "pod.test" || both[1].Has(both[0].Records[0].Record) {
 		t.Fatalf("a time that two pods have used: %+v", both)
 	}
 	if rest := b.Changes(Filter{Before: b.now().Add(2 * time.Microsecond), Except: both[1:]}); len(rest) != 1 || rest[0].Name != "pod.test" {

@@ -1,6 +1,7 @@
 package mail
 
 import (
+	"net/http"
 	"slices"
 
 	"sluice/console/internal/web"
@@ -47,9 +48,17 @@ func (c *Pages) saveEntries(q *web.Call, results []reviewed) {
 		}
 	}
 	err := c.gate.Save(q, changes)
+	if err == nil {
+		return
+	}
+	f := c.log.FailureOf(err)
 	for i, one := range results {
-		if err != nil && len(one.Allowed)+len(one.Blocked) > 0 {
-			results[i] = reviewed{ID: one.ID, row: one.row, Error: c.log.FailureOf(err).Text}
+		switch {
+		case len(one.Allowed)+len(one.Blocked) == 0:
+		case len(results) > 1 && f.Status < http.StatusInternalServerError: // one odd sender must not shield the others
+			c.saveEntries(q, results[i:i+1])
+		default:
+			results[i] = reviewed{ID: one.ID, row: one.row, Error: f.Text}
 		}
 	}
 }

@@ -21,6 +21,9 @@ type changeRow struct {
 	Replaced bool // a part of it, by a later change
 }
 
+// Size returns the number of its changes.
+func (r changeRow) Size() int { return len(r.Lines) + r.More }
+
 // mostLines is how many changes a row names: 5. A search shows all that it has found.
 const mostLines = 5
 

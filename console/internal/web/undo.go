@@ -36,11 +36,12 @@ func PlanUndo(s settings.Save, now time.Time) (changes []settings.Change, _ erro
 			return nil, ErrForbidden
 		}
 	}
+	stands := slices.ContainsFunc(s.Records, func(r settings.SavedRecord) bool { return r.Stands && !IsFinal(r.Kind) })
 	for _, r := range s.Records {
 		if IsFinal(r.Kind) {
 			continue
 		}
-		if !r.Stands {
+		if !stands || r.Latest != r.Value && r.Latest != r.Before { // a part may have been taken back, or changed and restored
 			return nil, ErrChangedAgain
 		}
 		back := settings.Change{Owner: r.Owner, Kind: r.Kind, Name: r.Name}
