@@ -129,6 +129,16 @@ func TestImportOfAliases(t *testing.T) {
 	}
 }
 
+func TestTypedAliasDoesNotChangeHowAFileIsRead(t *testing.T) {
+	it := newWorld(t).as("user", "it@school.test")
+	form := map[string]string{"aliases": "new@school.test ann@school.test", "file": "Eins;Zwei\r\neva@school.test;lab@school.test\r\n"}
+	it.importText("/settings/tenant:school", form).want(200, "which column is which").
+		press("show", "role0", "main", "role1", "further").press("confirm").want(200, "Saved")
+	if got := it.settings("tenant:school").Set.Aliases; !maps.Equal(got, map[string]string{"new@school.test": ann, "lab@school.test": "eva@school.test"}) {
+		t.Errorf("saved %v", got)
+	}
+}
+
 func TestImportOfMailboxes(t *testing.T) {
 	_, it := newListedWorld(t)
 	before := `[{"address":"ann@school.test","addresses":["old@school.test"],"role":"helpdesk"},{"address":"tom@school.test","addresses":[],"role":""}]`

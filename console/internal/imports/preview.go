@@ -39,6 +39,7 @@ type Preview struct {
 	Losses  web.Losses
 
 	Text, Packed string // one of them has the text: see Carry
+	Typed        string // aliases that were typed beside a file
 	Seen         string // a hash of New, Removed and Losses
 	Changed      bool   // Confirm was pressed for another result
 	Wrong        *web.Failure

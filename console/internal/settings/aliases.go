@@ -30,8 +30,10 @@ func (c *Pages) importAliases(q *web.Call, owner string) (any, error) {
 		return nil, err
 	}
 	preview := &imports.Preview{Kind: settings.Alias, Adds: q.Form("adds") != "" || file != "" && !q.PostForm.Has("seen")}
+	preview.Typed = q.Form("typed")
 	if file != "" {
-		text = findTyped(text, c.setup.Changed(owner).Aliases) + file // the file's headings must not count for typed lines
+		preview.Typed += findTyped(text, c.setup.Changed(owner).Aliases)
+		text = file
 	} else if q.PostForm.Has("was.list") {
 		page := c.openSection(q, owner, "aliases")
 		if _, err := q.Merge(page.Shown()); err != nil {
@@ -41,6 +43,14 @@ func (c *Pages) importAliases(q *web.Call, owner string) (any, error) {
 	}
 	o := c.optionsForAliases(owner)
 	return imports.Run(q, text, preview, o, func(found *addrlist.Result, page *imports.Preview) (func() (any, error), error) {
+		// They are read apart, as a file has its own headings and order of columns.
+		typed, err := readAliases(page.Typed, o.Domain, c.routed(q.Who, owner))
+		if err != nil {
+			return nil, err
+		}
+		for _, alias := range slices.Sorted(maps.Keys(typed)) {
+			found.Taken = append(found.Taken, addrlist.Entry{Text: alias, Of: typed[alias]})
+		}
 		save, err := c.planAliases(q, owner, o, found, page)
 		var added []web.Loss
 		for _, e := range page.New {
@@ -226,9 +236,9 @@ func siftAliases(found *addrlist.Result, owns func(address string) bool, routed 
 	})
 }
 
-// readAliases reads the field of aliases for a form that saves at once, so whatever is doubtful is an error.
-func readAliases(text string, routed func(addrlist.Entry) bool) (map[string]string, error) {
-	found, _, err := imports.AdmitText(text, addrlist.Options{For: addrlist.Aliases})
+// readAliases reads the field of aliases where no preview lets people correct it, so whatever is doubtful is an error.
+func readAliases(text, domain string, routed func(addrlist.Entry) bool) (map[string]string, error) {
+	found, _, err := imports.AdmitText(text, addrlist.Options{For: addrlist.Aliases, Domain: domain})
 	if err != nil {
 		return nil, err
 	}

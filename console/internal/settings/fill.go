@@ -218,7 +218,7 @@ func (c *Pages) filled(p *web.Person, page *SettingsPage, name string, e edits) 
 	case isKey:
 		return c.filledKey(page.Owner, name, *text)
 	case name == "aliases":
-		return readAliases(*text, c.routed(p, page.Owner))
+		return readAliases(*text, "", c.routed(p, page.Owner))
 	case name == "admins", name == "helpdesk":
 		return imports.ReadField(name, *text)
 	case name == "servers":
