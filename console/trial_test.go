@@ -42,8 +42,8 @@ func TestTrialHeedsSensitivityAndLowerLevels(t *testing.T) {
 	want(`{"owner": "tenant:school", "thresholds": {"tag": 4}}`, map[string]int{"tag": 1, "deliver": 1})
 	want(`{"owner": "tenant:school", "sensitivity": "strict"}`, map[string]int{"tag": 1, "deliver": 1})
 	want(`{"owner": "tom@school.test", "thresholds": {"tag": 4}}`, map[string]int{"tag": 1})
-	it.send("PATCH", "/settings/"+ann, `{"thresholds": {"quarantine": 7}}`)
-	want(`{"owner": "tenant:school", "thresholds": {"reject": 30}}`, map[string]int{"tag": 1, "deliver": 1})
+	it.send("PATCH", "/settings/tenant:school", `{"thresholds": {"quarantine": 7}}`) // after the mail
+	want(`{"owner": "tenant:school", "thresholds": {"tag": 6, "quarantine": 7}}`, map[string]int{"quarantine": 1, "deliver": 1})
 	if r := it.send("POST", "/what-if", `{"owner": "tenant:school", "sensitivity": "lax"}`); r.Code != http.StatusBadRequest {
 		t.Errorf("an unknown sensitivity: %d %s", r.Code, r.Body)
 	}

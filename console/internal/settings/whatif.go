@@ -108,28 +108,18 @@ func (c *Pages) compare(q *web.Call, owner string, tried strictness) (*compariso
 	return with, nil
 }
 
-// makeTrial judges each recipient by what would be in force for his mailbox if the owner had the tried values. If today's
-// values give the same, his mail keeps its action: a difference would come from an earlier change of the week.
+// makeTrial judges each recipient by what would be in force for his mailbox if the owner had the tried values.
 func (c *Pages) makeTrial(owner string, tried strictness) tracking.Trial {
-	type pair struct{ today, tried strictness }
-	today, byAddress := c.findStrictness(owner), map[string]pair{}
+	byAddress := map[string]strictness{}
 	return func(to tracking.Recipient) policy.Action {
-		his, isKnown := byAddress[to.Address]
+		s, isKnown := byAddress[to.Address]
 		if !isKnown {
-			address := tracking.QuoteAddress(to.Address)
-			his = pair{c.passDown(owner, today, address), c.passDown(owner, tried, address)}
-			byAddress[strings.Clone(to.Address)] = his // or it keeps its whole page of the history in memory
+			s = c.passDown(owner, tried, tracking.QuoteAddress(to.Address))
+			byAddress[strings.Clone(to.Address)] = s // or it keeps its whole page of the history in memory
 		}
-		if action := his.tried.judge(to); action != his.today.judge(to) {
-			return action
-		}
-		return to.Weight.Action
+		to.Weight.Sensitivity = policy.Sensitivity(s.Sensitivity).Factor()
+		return to.Weight.Under(s.Thresholds, to.Score)
 	}
-}
-
-func (s strictness) judge(to tracking.Recipient) policy.Action {
-	to.Weight.Sensitivity = policy.Sensitivity(s.Sensitivity).Factor()
-	return to.Weight.Under(s.Thresholds, to.Score)
 }
 
 // passDown lays the own values of the levels between an owner and an address over the tried ones.
