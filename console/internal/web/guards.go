@@ -249,14 +249,22 @@ func (c *Gate) losesOwnRole(a *attempt, plan *mailboxes.Plan) bool {
 	for _, address := range c.setup.Names(owner, settings.Admin) {
 		named[address] = true
 	}
+	leads := map[string]string{} // the new target of each changed alias
 	for _, change := range a.with {
 		switch {
 		case change.Kind == settings.Admin && change.Owner == owner:
 			named[change.Name] = change.Value != ""
-		case change.Kind == settings.Alias && slices.Contains(p.Addresses, change.Name):
-			if to := cmp.Or(change.Value, c.setup.Resolver.FileMailbox(change.Name)); to == change.Name || !slices.Contains(p.Addresses, to) {
-				diverted = slices.Concat(diverted, []string{change.Name}, c.setup.Resolver.AliasesThrough(change.Name))
-			}
+		case change.Kind == settings.Alias:
+			leads[change.Name] = cmp.Or(change.Value, c.setup.Resolver.FileMailbox(change.Name))
+		}
+	}
+	for _, alias := range p.Addresses {
+		to, isChanged := leads[alias]
+		for n := 0; n < len(leads) && leads[to] != "" && !slices.Contains(p.Addresses, to); n++ {
+			to = leads[to]
+		}
+		if isChanged && (to == alias || !slices.Contains(p.Addresses, to)) {
+			diverted = slices.Concat(diverted, []string{alias}, c.setup.Resolver.AliasesThrough(alias))
 		}
 	}
 	return !slices.ContainsFunc(append([]string{mailbox}, p.Addresses...), func(address string) bool {

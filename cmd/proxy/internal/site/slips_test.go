@@ -112,6 +112,7 @@ func TestAnAdminKeepsHisOwnRole(t *testing.T) {
 		"for that of his alias":          {[]string{appoint, patchX + `{"aliases": {"chief@a.test": "jo@a.test"}}`}, patchX + `{"admins": ["chief@a.test"]}`, 200},
 		"with his alias":                 {[]string{byAlias}, patchX + `{"aliases": {"chief@a.test": null}}`, 409},
 		"by diverting his alias":         {[]string{byAlias}, patchX + `{"aliases": {"chief@a.test": "bea@a.test"}}`, 409},
+		"through a new alias":            {[]string{byAlias}, patchX + `{"aliases": {"chief@a.test": "mid@a.test", "mid@a.test": "jo@a.test"}}`, 200},
 		"beside another alias":           {[]string{byAlias}, patchX + `{"aliases": {"chief@a.test": "jo@a.test", "j@a.test": "jo@a.test"}}`, 200},
 		"with his alias, but listed":     {[]string{byAlias, listJo}, patchX + `{"aliases": {"chief@a.test": null}}`, 200},
 		"in the list":                    {[]string{listJo}, demote, 409},
