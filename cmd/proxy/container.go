@@ -30,7 +30,7 @@ func (c *containerCommand) Run(a *app) error {
 	if !c.Check {
 		retry = time.Tick(serverRetry)
 	}
-	ctx, stop := catchInterrupt(a.ctx)
+	ctx, stop := setup.CatchInterrupt(a.ctx)
 	model, err := setup.PrepareContainer(ctx, setup.ThisHost(), a.environ, retry, a.stderr)
 	if model != nil && c.Check && err == nil {
 		model.Await(ctx, nil, a.stdout)

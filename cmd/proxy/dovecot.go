@@ -16,7 +16,7 @@ func (c *dovecotAddCommand) Run(a *app) error {
 	if c.DryRun {
 		return setup.ShowDovecot(a.ctx, setup.ThisHost(), a.stdout)
 	}
-	ctx, stop := catchInterrupt(a.ctx)
+	ctx, stop := setup.CatchInterrupt(a.ctx)
 	defer stop()
 	return setup.AddDovecot(ctx, setup.ThisHost(), a.stdout)
 }

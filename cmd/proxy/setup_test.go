@@ -17,6 +17,8 @@ func TestSetupUsage(t *testing.T) {
 	for args, want := range map[string]string{
 		"setup":                            "name the domain",
 		"setup localhost":                  "a name with a dot",
+		"setup y.test --move-postfix":      "needs --apply",
+		"setup y.test --way-back":          "leave out the domains",
 		"setup y.test --store=all":         "--store: want mail, settings or nothing",
 		"setup --llm-url ollama:11434":     "--llm-url: want http://",
 		"setup --llm-url no --llm-model m": "leave out --llm-model",

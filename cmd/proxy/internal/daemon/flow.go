@@ -141,7 +141,7 @@ func reportServer(r *report, s flow.Server, tlsFault string, routes *flow.Routes
 		peer.State = "No answer"
 		remedy := effect + "Start the server again, or remove it from the route."
 		if strings.HasPrefix(s.Address, "127.0.0.1:") {
-			remedy += ` If a mail stack has restored Postfix's files, "sluice setup --apply" prints the commands that move it again.`
+			remedy += ` If a mail stack has restored Postfix's files, "sluice setup --apply" moves it again.`
 		}
 		if i := slices.IndexFunc(r.Problems, func(p problem.Problem) bool { return p.Cause == down.Key() }); i >= 0 {
 			remedy = r.Problems[i].Remedy // the spool's

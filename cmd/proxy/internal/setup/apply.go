@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -14,14 +15,23 @@ import (
 	"syscall"
 )
 
+var errInterrupted = errors.New("the setup was interrupted")
+
+// CatchInterrupt lets a signal end the context in place of the program, which can then take back what it has written.
+func CatchInterrupt(ctx context.Context) (context.Context, context.CancelFunc) {
+	return signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+}
+
 // Apply writes the files, checks them as the service's user, starts the service, and prints what is left to do. If it
 // fails before the start, it takes back all that it did. After that the files stay: the service may have sealed data with them.
 func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	switch {
+	case p.MovePostfix && p.mayMove():
+		return p.moveAndApply(ctx, out)
 	case p.weighRisks(): // the server should not leave its port then
 		p.problems = append(p.problems, p.formatRisks())
-	case len(p.move) > 0:
-		p.failf("Port 25 still belongs to Postfix, whose settings setup does not change.\n%s\nPostfix has to leave port 25 first. Move it:\n%s", p.formatChanges(), formatCommands(p.move...))
+	case len(p.move) > 0 && len(p.problems) == 0:
+		p.failf("Port 25 still belongs to Postfix.\n%s%s", p.formatChanges(), p.formatMove())
 	case p.eximHasPort:
 		p.failf("Port 25 still belongs to Exim.\n%s\nMove Exim as in %s.", p.formatChanges(), eximGuide)
 	}
@@ -31,14 +41,14 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	w := &writer{host: p.host}
 	found, err := p.install(ctx, w)
 	if err != nil {
-		if left := w.takeBack(); left != nil {
-			return p.explain(err.Error(), fmt.Sprintf("Not all changes could be undone: %v.", left))
-		}
-		return p.explain(err.Error(), "Nothing was changed.")
+		return p.takeBack(w, err.Error())
 	}
 	if err := p.start(ctx, len(w.made) > 0); err != nil {
-		return p.explain(fmt.Sprintf("The service does not start (%v). \"journalctl -u sluice -u sluice.socket\" has the reason.", err),
-			"Its files are complete, and stay. Fix the cause, and run \"sluice setup --apply\" again.")
+		cause := fmt.Sprintf("The service does not start (%v). \"journalctl -u sluice -u sluice.socket\" has the reason.", err)
+		if p.isRestored { // without the drop-ins, the next run is a restore again
+			return p.takeBack(w, cause)
+		}
+		return p.explain(cause, "Its files are complete, and stay. Fix the cause, and run \"sluice setup --apply\" again.")
 	}
 	_ = os.Remove(p.host.path(answersFile)) // the configuration has the same
 	out = io.MultiWriter(out, &p.printed)
@@ -47,6 +57,8 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	var ofJunk, ofLearning strings.Builder
 	if p.dovecot != nil {
 		junk = AddDovecot(ctx, p.host, &ofJunk)
+	} else if p.isRestored && p.host.has(dovecotFolder) {
+		junk = p.resumeDovecot(ctx, &ofJunk)
 	}
 	if junk != nil {
 		junk = fmt.Errorf("the service runs, but without Junk filing. Fix this, and run \"sluice dovecot add\": %w", junk)
@@ -65,9 +77,23 @@ func (p *Plan) Apply(ctx context.Context, out io.Writer) error {
 	return errors.Join(junk, model, learning)
 }
 
-// explain returns the error of Apply. It has the way back if the mail server has left port 25, as nothing listens there.
+// takeBack removes what w has made, and returns the error of Apply.
+func (p *Plan) takeBack(w *writer, cause string) error {
+	state := "Nothing was changed."
+	if left := w.takeBack(); left != nil {
+		state = fmt.Sprintf("Not all changes could be undone: %v.", left)
+	} else if p.isRestored {
+		state = "The keys have the group " + keyGroup + " now. Nothing else was changed."
+	}
+	return p.explain(cause, state)
+}
+
+// explain returns the error of Apply. Nothing listens at port 25 if the mail server has left it. So it undoes setup's own
+// move, and has the way back for anybody else's.
 func (p *Plan) explain(cause, state string) error {
 	switch {
+	case p.undoMove != nil:
+		state += " " + p.undoMove()
 	case len(p.move) > 0 || p.isPort25Taken():
 	case p.isBehind:
 		state += " Senders wait while port 25 is closed. To give it back to Postfix:\n" + formatCommands(p.postfix.listReturn(p.server.Address)...)
@@ -80,6 +106,11 @@ func (p *Plan) explain(cause, state string) error {
 }
 
 func (p *Plan) install(ctx context.Context, w *writer) ([]checked, error) {
+	if p.isRestored {
+		if err := p.host.adoptBackup(ctx); err != nil {
+			return nil, fmt.Errorf("give the keys the group %s: %w", keyGroup, err)
+		}
+	}
 	group, err := w.makeGroup(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("make the group %s: %w", keyGroup, err)
@@ -123,7 +154,7 @@ func (p *Plan) checkAsService(ctx context.Context, group int) ([]checked, error)
 	as := &syscall.Credential{Uid: nobody, Gid: nobody, Groups: append([]uint32{uint32(group)}, p.groups...)}
 	out, failure := p.host.Run(ctx, as, thisProgram, "check-config", "--connect", "--json", p.host.path(ConfigFile))
 	if ctx.Err() != nil {
-		return nil, errors.New("the setup was interrupted")
+		return nil, errInterrupted
 	}
 	var found []checked
 	var faults []string
@@ -176,7 +207,10 @@ func (p *Plan) start(ctx context.Context, isNew bool) error {
 func (p *Plan) listUnits() []string {
 	units := []string{"sluice.socket", "sluice.service"}
 	if p.answers.ACME == yes {
-		units = append(units, "sluice-acme.socket", "sluice-console.socket")
+		units = append(units, "sluice-acme.socket")
+	}
+	if strings.HasSuffix(p.consoleAddress(), ":443") {
+		units = append(units, "sluice-console.socket")
 	}
 	return units
 }

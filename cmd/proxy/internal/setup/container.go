@@ -127,7 +127,7 @@ func (p *Plan) checkMounts() error {
 }
 
 // The modes of access(2).
-const mayRead, mayChangeFolder = 0o4, 0o7
+const mayRead, mayWrite, mayChangeFolder = 0o4, 0o2, 0o7
 
 // tryFolder makes a folder, and returns the bare reason why no file can be made in it.
 func tryFolder(name string) error {

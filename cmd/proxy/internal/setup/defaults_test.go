@@ -249,6 +249,8 @@ func TestWayBack(t *testing.T) {
 			formatUnset("relayhost", "[127.0.0.1]:10036") + "; postconf -X master_service_disable; " + restore},
 		"own smart host": {"relayhost = [smtp.provider.test]:10036\nmaster_service_disable = submission/inet, smtp/inet", port25 + moved,
 			"postconf -e 'master_service_disable=submission/inet'; " + restore},
+		"own list of closed services": {"master_service_disable = submission/inet, 465/inet,smtp/inet", port25 + moved,
+			"postconf -e 'master_service_disable=submission/inet, 465/inet'; " + restore},
 		"by hand":     {"", moved, "postconf -X master_service_disable; postconf -Me 'smtp/inet=smtp inet n - y - - smtpd'; " + restore},
 		"only closed": {"master_service_disable = smtp/inet", port25, "postconf -X master_service_disable; systemctl restart postfix"},
 		"done":        {"relayhost = [127.0.0.1]:1003", port25 + amavis, ""},
@@ -257,12 +259,9 @@ func TestWayBack(t *testing.T) {
 			h := newHost(t)
 			h.write(ConfigFile, file)
 			h.outputs["postconf -x"], h.outputs["postconf -M"] = c.settings, c.services
-			var out strings.Builder
-			if err := PrintWayBack(t.Context(), &h.Host, &out); err != nil {
-				t.Fatal(err)
-			}
-			if got := strings.Join(strings.Split(strings.TrimSpace(out.String()), "\n    ")[1:], "; "); got != c.want {
-				t.Errorf("%s\nwant %s", &out, c.want)
+			out := h.printWayBack()
+			if got := strings.Join(strings.Split(strings.TrimSpace(out), "\n    ")[1:], "; "); got != c.want {
+				t.Errorf("%s\nwant %s", out, c.want)
 			}
 		})
 	}

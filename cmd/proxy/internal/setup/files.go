@@ -131,7 +131,10 @@ func (p *Plan) formatDropIn() string {
 
 // consoleAddress has a port that needs no socket of systemd's, unless ACME has those anyway.
 func (p *Plan) consoleAddress() string {
-	if p.answers.ACME == yes {
+	switch {
+	case p.console != "":
+		return p.console
+	case p.answers.ACME == yes:
 		return ":443"
 	}
 	return fmt.Sprint(":", p.consolePort)

@@ -2,8 +2,8 @@
 //
 // It looks at the host, the DNS and the mail server, asks what it cannot find out, and makes a plan. Applying the plan
 // writes new files only, checks them as the service's user, and starts the service. What Postfix needs to leave its port
-// is only printed. On request, Dovecot gets files for Junk, and Postfix a table by which Dovecot delivers.
-// In an existing configuration it only adds a store, scanners and DNS lists, and changes the language model, which has to pass a test first.
+// is run only with consent, and undone if the service does not start. On request, Dovecot gets files for Junk, and Postfix a table by which Dovecot delivers.
+// A configuration from a backup gets the same host around it. In one that is in use, setup only adds a store, scanners and DNS lists, and changes the language model, which has to pass a test first.
 // A container gets the same files at each start, with variables for answers.
 // No mail passes this package, and the running proxy does not import it.
 package setup
@@ -125,7 +125,7 @@ func runProgram(ctx context.Context, as *syscall.Credential, program string, arg
 	c := exec.CommandContext(ctx, program, args...)
 	c.Dir, c.Stderr, c.SysProcAttr = "/", &stderr, &syscall.SysProcAttr{Credential: as}
 	// A step with the service that must not be cancelled must not get the terminal's Ctrl-C either.
-	c.SysProcAttr.Setpgid = program == "systemctl" && ctx.Done() == nil
+	c.SysProcAttr.Setpgid = (program == "systemctl" || program == "sh") && ctx.Done() == nil
 	out, err := c.Output()
 	if err != nil {
 		err = fmt.Errorf("%s: %s", filepath.Base(program), cmp.Or(strings.TrimSpace(stderr.String()), err.Error()))

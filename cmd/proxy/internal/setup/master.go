@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -160,20 +161,29 @@ func (p *postfix) formatSluicePort(address string) string {
 	return s.formatCopy(address, trustSluice)
 }
 
-// listOthersDisabled returns the services that are off, but for those of port 25.
-func (p *postfix) listOthersDisabled() []string {
-	return slices.DeleteFunc(p.listDisabled(), func(key string) bool {
-		name, kind, _ := strings.Cut(key, "/")
-		return service{name, kind}.hasPort(25)
+// listItemText matches an item of a list, with the commas and blanks before it.
+var listItemText = regexp.MustCompile(`[,\s]*[^,\s]+`)
+
+// formatOthersDisabled returns the services that are off, but for those of port 25, as the administrator has written them.
+func (p *postfix) formatOthersDisabled() string {
+	const separators = ", \t"
+	others := listItemText.ReplaceAllStringFunc(p.settings["master_service_disable"], func(item string) string {
+		if name, kind, _ := strings.Cut(strings.TrimLeft(item, separators), "/"); (service{name, kind}).hasPort(25) {
+			return ""
+		}
+		return item
 	})
+	return strings.Trim(others, separators)
 }
 
 // hasClosedPort reports whether a service of port 25 is turned off.
-func (p *postfix) hasClosedPort() bool { return len(p.listOthersDisabled()) < len(p.listDisabled()) }
+func (p *postfix) hasClosedPort() bool {
+	return len(splitList(p.formatOthersDisabled())) < len(p.listDisabled())
+}
 
 // formatClose returns the command that turns services off, and keeps their lines in master.cf.
-func formatClose(services []string) string {
-	return "postconf -e " + shell.QuoteWord("master_service_disable="+strings.Join(services, ","))
+func formatClose(services string) string {
+	return "postconf -e " + shell.QuoteWord("master_service_disable="+services)
 }
 
 // listLeave returns the commands by which Postfix leaves port 25, except at the loopback addresses in kept.
@@ -183,11 +193,11 @@ func (p *postfix) listLeave(kept []string) (commands []string) {
 			commands = append(commands, p.findReceiver().formatCopy(net.JoinHostPort(address, "25"), loopbackMark))
 		}
 	}
-	closed := append(p.listOthersDisabled(), usualService.key())
+	closed := []string{p.formatOthersDisabled(), usualService.key()}
 	for _, s := range p.services {
 		if s.hasPort(25) && (len(kept) == 0 || !s.isOnLoopback()) {
 			closed = appendNew(closed, s.key())
 		}
 	}
-	return append(commands, formatClose(closed), "systemctl restart postfix")
+	return append(commands, formatClose(strings.TrimPrefix(strings.Join(closed, ","), ",")), restartPostfix)
 }

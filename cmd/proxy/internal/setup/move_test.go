@@ -256,9 +256,8 @@ func TestOnlyOurConcurrencyIsSetAndUndone(t *testing.T) {
 			}
 			undo := formatUnset(firstConnections, moreWithRelayhost)
 			wantWords(t, h.readReport(), undo) // it is written before the value is set
-			var back strings.Builder
-			if err := PrintWayBack(t.Context(), &h.Host, &back); err != nil || strings.Contains(back.String(), undo) != c.isUndone {
-				t.Errorf("%v\n%s", err, &back)
+			if back := h.printWayBack(); strings.Contains(back, undo) != c.isUndone {
+				t.Error(back)
 			}
 		})
 	}

@@ -48,10 +48,10 @@ func (p *Plan) checkPorts(ctx context.Context) {
 		p.checkOtherPorts(ctx)
 	}
 	for _, address := range p.listKeptAddresses() { // one of the commands may have been left out
-		mustLeave = mustLeave || !p.isWritten && !p.postfix.hasLoopbackPort(address)
+		mustLeave = mustLeave || p.isNewHost() && !p.postfix.hasLoopbackPort(address)
 	}
 	if mustLeave || len(p.move) > 0 {
-		p.sharesPort = p.sharesPort || canShare && !p.isWritten // a host that is set up keeps its ports
+		p.sharesPort = p.sharesPort || canShare && p.isNewHost() // a host that is set up keeps its ports
 		p.namedLoopbacks = p.findNamedLoopbacks()
 		p.move = append(p.move, p.postfix.listLeave(append(p.listKeptAddresses(), p.namedLoopbacks...))...)
 	} else { // Postfix may have moved without them, as by the tutorial's commands
@@ -60,7 +60,7 @@ func (p *Plan) checkPorts(ctx context.Context) {
 	if p.isBehind || len(p.move) > 0 || p.hasPostfixLeft() {
 		p.changef("%s", p.describeLocalMail())
 	}
-	if p.chooseMailAddress() != ":25" && !p.isWritten {
+	if p.chooseMailAddress() != ":25" && p.isNewHost() {
 		p.changef("Sluice takes mail only by IPv4, as the Postfix of this host has no IPv6 (inet_protocols).")
 	}
 }
@@ -111,7 +111,7 @@ func (p *Plan) findNamedLoopbacks() (found []string) {
 	for _, m := range loopbackLine.FindAllStringSubmatch(string(hosts), -1) {
 		address, names := m[1], strings.Fields(m[2])
 		isFurther := isLoopback(address) && address != "127.0.0.1" && address != "127.0.0.2"
-		if isFurther && slices.ContainsFunc(names, isOwnName) && (!p.isWritten || strings.Contains(string(dropIn), address+":25")) {
+		if isFurther && slices.ContainsFunc(names, isOwnName) && (p.isNewHost() || strings.Contains(string(dropIn), address+":25")) {
 			found = appendNew(found, address)
 		}
 	}

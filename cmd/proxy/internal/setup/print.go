@@ -22,7 +22,11 @@ func formatCommands(commands ...string) string {
 // Propose prints the plan, and notes the answers below /run for Apply. It fails if the plan cannot be applied.
 func (p *Plan) Propose(out io.Writer) error {
 	if p.isWritten {
-		fmt.Fprintf(out, "This host is set up, in %s. \"sluice setup --apply\" checks that file, starts the service and prints the next steps.\n%s\n", ConfigFile, laterChanges)
+		state := "This host is set up, in"
+		if p.isRestored {
+			state = "This host has a backup of"
+		}
+		fmt.Fprintf(out, "%s %s. \"sluice setup --apply\" checks that file, starts the service and prints the next steps.\n%s\n", state, ConfigFile, laterChanges)
 		if p.host.mayAddDovecot() {
 			fmt.Fprintln(out, `"sluice dovecot add" installs Junk filing and Junk learning.`)
 		}
@@ -78,10 +82,6 @@ func (p *Plan) formatChanges() string {
 		changes = append([]string{"Sluice starts in shadow mode, where no verdict rejects mail."}, changes...)
 	}
 	return "\nWhat will change for mail:\n- " + strings.Join(changes, "\n- ") + "\n"
-}
-
-func (p *Plan) formatMove() string {
-	return "\nPostfix has to leave port 25 first. Senders try again while it is closed. As root:\n" + formatCommands(p.move...)
 }
 
 // refuse returns the error of a plan that cannot be applied.

@@ -289,7 +289,9 @@ const (
 func (h *fakeHost) installPostfix(more string) {
 	h.taken = []string{":25"}
 	h.outputs[askVersion] = "3.7.11\n"
-	h.outputs["postconf -x"] = "myhostname = mx.y.test\nmyorigin = mx.y.test\nmessage_size_limit = 10240000\nmydestination = mx.y.test, localhost.y.test, localhost\n" +
+	h.write("/etc/postfix/main.cf", "")
+	h.write("/etc/postfix/master.cf", "")
+	h.outputs["postconf -x"] = "config_directory = /etc/postfix\nmyhostname = mx.y.test\nmyorigin = mx.y.test\nmessage_size_limit = 10240000\nmydestination = mx.y.test, localhost.y.test, localhost\n" +
 		"virtual_mailbox_domains = y.test, proxy:mysql:/etc/postfix/d.cf\nvirtual_alias_domains = hash:/v\nvirtual_alias_maps = hash:/v\n"
 	h.outputs["postconf -M"] = "smtp       inet  n       -       y       -       -       smtpd -o content_filter=scan\n" + more
 	if strings.Contains(more, trustSluice) {

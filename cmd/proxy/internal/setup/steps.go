@@ -34,6 +34,8 @@ type outcome struct {
 func (p *Plan) printOutcome(out io.Writer, o *outcome) {
 	head := "Sluice runs in shadow mode: no verdict rejects mail yet.\n"
 	switch {
+	case p.isRestored && p.stores():
+		head = "Sluice runs with the restored " + ConfigFile + ".\nFinish the restore as in " + restoreGuide + "#after-a-restore.\n"
 	case p.isWritten && p.llm != nil:
 		head = "Sluice runs. " + ConfigFile + " stays as it is apart from llm.\n"
 	case p.isWritten:
@@ -44,6 +46,9 @@ func (p *Plan) printOutcome(out io.Writer, o *outcome) {
 		notes[i] = "Note: " + note + "\n"
 	}
 	steps := p.formatSteps(records != "", o.link)
+	if p.isWritten && p.answers.Dovecot == "" && p.host.mayAddDovecot() { // the configuration does not have that answer
+		notes = append(notes, "Note: Dovecot does not put tagged spam into Junk. To have that: sluice dovecot add\n")
+	}
 	if p.isWritten && p.host.has(reportFile) { // it tells of the first run
 		fmt.Fprint(out, head, urgent, strings.Join(notes, ""), o.junk, o.learned, reportPointer, records, steps)
 		return
@@ -169,7 +174,7 @@ func (p *Plan) formatLater() (text string) {
 	if p.host.has(dovecotFolder) {
 		back = append(back, removeDovecot)
 	}
-	return text + "\nThe way back, as \"sluice setup --way-back\" prints it at any time:\n" + formatCommands(back...)
+	return text + "\nThe way back, as \"sluice setup --way-back\" prints it at any time, and runs it with --apply:\n" + formatCommands(back...)
 }
 
 // countLines returns how many lines of a screen a text takes.

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -11,49 +12,150 @@ import (
 	"strings"
 
 	"sluice/internal/ui/shell"
+	"sluice/policy"
 )
 
 const redirectFirst = "# first point the MX at your server again, and remove its smart host; a server on this host takes port 25 back afterwards"
 
-// PrintWayBack prints the commands that take Sluice out of the mail flow, as far as it is still in it. They follow from
-// what Postfix says now, so they also fit a host that was set up by hand. The configuration need not be valid.
-func PrintWayBack(ctx context.Context, h *Host, out io.Writer) error {
+// A WayBack has the commands that take Sluice out of the mail flow, as far as it is still in it.
+type WayBack struct {
+	// MovePostfix lets Apply run the commands without asking.
+	MovePostfix bool
+
+	host         *Host
+	postfix      *postfix // nil: this host has none
+	isConfigured bool
+
+	// The commands for Sluice, Postfix and Dovecot, in the order in which they are run.
+	stop, undo, junk []string
+}
+
+// A Load is the mail that depends on a configuration of Sluice.
+type Load struct {
+	Routes         []*policy.Route // with those of the console and the API
+	HasSpooledMail bool            // mail that has had a 250 waits for its server
+}
+
+// FindWayBack goes by what Postfix says now, so the commands also fit a host that was set up by hand. The configuration need not be valid.
+func FindWayBack(ctx context.Context, h *Host) (*WayBack, error) {
 	text, err := os.ReadFile(h.path(ConfigFile))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
+		return nil, err
 	}
 	if sampleLines.Match(text) {
 		text = nil
 	}
-	var commands []string
-	if _, err := h.Run(ctx, nil, "systemctl", "is-active", "--quiet", "sluice.socket"); err == nil {
-		commands = append(commands, "systemctl disable --now sluice.socket sluice.service sluice-acme.socket sluice-console.socket")
+	w := &WayBack{host: h, postfix: readPostfix(ctx, h), isConfigured: len(text) > 0}
+	if systemctl(ctx, h, "is-active", "--quiet", "sluice.socket") == nil {
+		w.stop = []string{"systemctl disable --now sluice.socket sluice.service sluice-acme.socket sluice-console.socket"}
 	}
-	var undo []string
-	if p := readPostfix(ctx, h); p != nil {
-		undo = p.listUndo(string(text))
+	if w.postfix != nil {
+		w.undo = w.postfix.listUndo(string(text))
 	}
-	var junk []string
 	if h.has(dovecotFolder) {
-		junk = []string{removeDovecot}
+		w.junk = []string{removeDovecot}
+	}
+	return w, nil
+}
+
+func (w *WayBack) listCommands() []string { return slices.Concat(w.stop, w.undo, w.junk) }
+
+// isForOtherServer reports whether Sluice is known to stand before something else than this host's Postfix.
+func (w *WayBack) isForOtherServer() bool {
+	if len(w.undo) == 0 {
+		return len(w.stop) > 0
+	}
+	a := readAnswers(w.host.path(ConfigFile))
+	return a != nil && a.Server != "" && !w.host.isOwn(a.Server)
+}
+
+// Print prints the commands.
+func (w *WayBack) Print(out io.Writer) {
+	commands := w.listCommands()
+	if w.isForOtherServer() {
+		commands = slices.Insert(commands, 0, redirectFirst)
 	}
 	switch {
-	case len(undo) > 0:
-		if a := readAnswers(h.path(ConfigFile)); a != nil && a.Server != "" && !h.isOwn(a.Server) {
-			commands = slices.Insert(commands, 0, redirectFirst)
-		}
-		fmt.Fprintf(out, "Postfix depends on Sluice: without it, mail waits, and bounces after some days. The way back, as root:\n%s", formatCommands(slices.Concat(commands, undo, junk)...))
-	case len(commands) > 0:
-		fmt.Fprintf(out, "The way back, as root:\n%s", formatCommands(slices.Concat([]string{redirectFirst}, commands, junk)...))
-	case len(junk) > 0:
-		fmt.Fprintf(out, "Dovecot still reports to Sluice. The way back, as root:\n%s", formatCommands(junk...))
+	case len(w.undo) > 0:
+		fmt.Fprintf(out, "Postfix depends on Sluice: without it, mail waits, and bounces after some days. The way back, as root:\n%s", formatCommands(commands...))
+	case len(w.stop) > 0:
+		fmt.Fprintf(out, "The way back, as root:\n%s", formatCommands(commands...))
+	case len(w.junk) > 0:
+		fmt.Fprintf(out, "Dovecot still reports to Sluice. The way back, as root:\n%s", formatCommands(commands...))
 	default:
 		fmt.Fprintln(out, "No Postfix on this host depends on Sluice.")
 	}
-	if len(undo) == 0 && len(commands) == 0 && len(text) > 0 {
+	if len(w.undo)+len(w.stop) == 0 && w.isConfigured {
 		fmt.Fprintln(out, "If your mail server is on another host, point the MX at it again, remove its smart host, and let it accept mail from everybody.")
 	}
+}
+
+// Apply prints the commands, and runs them if a person or MovePostfix agrees. quarantined is a sentence for that person.
+func (w *WayBack) Apply(ctx context.Context, readLoad func() (Load, error), quarantined string, in io.Reader, out io.Writer) error {
+	w.Print(out)
+	if len(w.listCommands()) == 0 {
+		return nil
+	}
+	err := w.check(readLoad)
+	switch {
+	case err != nil:
+	case w.MovePostfix:
+		fmt.Fprintln(out, quarantined)
+	case w.host.HasTerminal:
+		d := &dialog{in: bufio.NewScanner(in), out: out, isTerminal: true}
+		if err := d.confirm(quarantined + "\nShall setup run these commands?"); err != nil {
+			return err
+		}
+		err = w.check(readLoad) // the answer may have taken hours
+	default:
+		err = errors.New("nobody can be asked. Add --move-postfix, or run these commands yourself")
+	}
+	if err != nil {
+		return fmt.Errorf("%w. Nothing was changed", err)
+	}
+	ctx, stop := CatchInterrupt(ctx) // half of the commands would leave port 25 closed
+	defer stop()
+	if err := w.host.runInShell(context.WithoutCancel(ctx), w.listCommands()); err != nil {
+		return fmt.Errorf("%w\nThose before it have run. Fix the cause, and run it and those after it yourself", err)
+	}
+	fmt.Fprintln(out, "\nSluice is out of the mail flow. Its configuration, keys and store stay.")
 	return nil
+}
+
+// check fails if the commands would lose mail, or if setup should not run them.
+func (w *WayBack) check(readLoad func() (Load, error)) error {
+	const redirect = "First point the MX at that server, remove its smart host, and then run these commands yourself"
+	switch {
+	case !w.host.IsRoot:
+		return errors.New("only root may run these commands. Run it with sudo")
+	case len(w.undo)+len(w.stop) == 0:
+		return nil
+	case len(w.undo) == 0:
+		return errors.New("your mail server is no Postfix of this host, and has to change too. " + redirect)
+	}
+	if err := w.postfix.checkChangeable(w.host); err != nil {
+		return fmt.Errorf("as %w, run these commands yourself", err)
+	}
+	if !w.isConfigured {
+		return nil
+	}
+	load, err := readLoad()
+	if err != nil {
+		return fmt.Errorf("it is not known what mail depends on Sluice: %w\nFix that, or run these commands yourself", err)
+	}
+	if load.HasSpooledMail {
+		return errors.New("spooled mail waits for its server, and only Sluice can deliver it. Let both run until the console's page Queue is empty")
+	}
+	for _, rt := range load.Routes {
+		if len(rt.Domains) > 0 && !slices.ContainsFunc(rt.Servers, w.isPostfix) {
+			return fmt.Errorf("mail for %s goes to another server than this host's Postfix, which would refuse it. %s", rt.Domains[0], redirect)
+		}
+	}
+	return nil
+}
+
+func (w *WayBack) isPostfix(server policy.Server) bool {
+	return w.host.isOwn(server.Address) && slices.ContainsFunc(w.postfix.services, func(s service) bool { return s.listensAt(server.Address) })
 }
 
 var loopbackPort = regexp.MustCompile(`^\[?(?:127\.0\.0\.1|localhost|::1)\]?(:\d+)$`)
@@ -91,7 +193,7 @@ func formatUnset(setting, ours string) string {
 
 // formatOpen returns the command that turns the services of port 25 on again.
 func (p *postfix) formatOpen() string {
-	if others := p.listOthersDisabled(); len(others) > 0 {
+	if others := p.formatOthersDisabled(); others != "" {
 		return formatClose(others)
 	}
 	return "postconf -X master_service_disable"
@@ -111,5 +213,5 @@ func (p *postfix) listReturn(address string) []string {
 	for _, s := range added {
 		commands = append(commands, "postconf -MX "+shell.QuoteWord(s.key()))
 	}
-	return append(commands, "systemctl restart postfix")
+	return append(commands, restartPostfix)
 }
