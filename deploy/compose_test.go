@@ -48,7 +48,7 @@ func TestCompose(t *testing.T) {
 }
 
 func newComposeSite(t *testing.T) *composeSite {
-	for _, script := range []string{"testdata/network.sh", "testdata/podman.sh"} {
+	for _, script := range []string{"testdata/network.sh", "testdata/disk.sh", "testdata/podman.sh"} {
 		if out, err := exec.Command("sh", script, findDebian()).CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v\n%s", script, err, out)
 		}

@@ -20,7 +20,7 @@ import (
 // packageVariable in the environment names the Debian package for runIsolated. Unset: that of this commit.
 const packageVariable = "SLUICE_PACKAGE"
 
-// hostRoot is where testdata/network.sh mounts the host's disk.
+// hostRoot is where testdata/disk.sh mounts the host's disk.
 const hostRoot = "/run/host"
 
 // isIsolated reports whether runIsolated has started this process.
@@ -140,11 +140,11 @@ func newDebian(t *testing.T, environ ...string) *debian {
 
 func newDebianOf(t *testing.T, files string, environ ...string) *debian {
 	t.Helper()
-	if out, err := exec.Command("sh", "testdata/network.sh", files).CombinedOutput(); err != nil {
+	if out, err := exec.Command("sh", "testdata/network.sh").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	d := &debian{t: t, environ: environ}
-	d.write("/root/dist/sluice_0_amd64.deb", string(must(os.ReadFile(os.Getenv(packageVariable))))) // as the manual calls it
+	d.makeDisk(files)
 	t.Cleanup(func() {
 		if t.Failed() {
 			journal, _ := d.try("systemctl --failed; postqueue -p; journalctl --no-pager -o cat -n 80 -u sluice -u dovecot -u 'postfix*'", "")
@@ -153,6 +153,25 @@ func newDebianOf(t *testing.T, files string, environ ...string) *debian {
 		}
 	})
 	return d
+}
+
+func (d *debian) makeDisk(files string) {
+	d.t.Helper()
+	if out, err := exec.Command("sh", "testdata/disk.sh", files).CombinedOutput(); err != nil {
+		d.t.Fatalf("%v\n%s", err, out)
+	}
+	d.write("/root/dist/sluice_0_amd64.deb", string(must(os.ReadFile(os.Getenv(packageVariable))))) // as the manual calls it
+}
+
+// replace cuts the power, and boots a fresh host at the same address.
+func (d *debian) replace(files string) {
+	d.t.Helper()
+	if err := syscall.Kill(d.systemd, syscall.SIGKILL); err != nil {
+		d.t.Fatal(err)
+	}
+	_ = d.nspawn.Wait() // it reports the signal
+	d.makeDisk(files)
+	d.boot()
 }
 
 func (d *debian) write(name, content string) { writeFile(d.t, hostRoot+name, content) }
@@ -214,6 +233,15 @@ func (d *debian) answer(script, typed string) string {
 		d.t.Fatalf("%s: %v\n%s", script, err, out)
 	}
 	return out
+}
+
+// atTerminal returns a command that runs another one with a terminal as its input.
+func atTerminal(command string) string { return "script --echo never -qec '" + command + "' /dev/null" }
+
+// sayYes runs a command at a terminal, and agrees to its one question.
+func (d *debian) sayYes(command string) string {
+	d.t.Helper()
+	return d.answer(atTerminal(command), "yes\n")
 }
 
 func (d *debian) run(script string) string {

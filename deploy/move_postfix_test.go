@@ -154,12 +154,10 @@ func movePostfixHosts(t *testing.T) {
 				d.wantRefusal("sluice setup --apply", kind.says...)
 				return plan, err
 			}
-			return plan + d.run(findCommands(t, plan, "Postfix has to leave")+findCommands(t, plan, "To go on")), nil
+			return plan + d.sayYes(findCommands(t, plan, "To go on")), nil
 		},
 		goBack: func(d *debian) {
-			if out := d.run("sluice setup --way-back"); strings.Contains(out, "The way back") {
-				d.run(findCommands(t, out, "The way back"))
-			}
+			d.run("sluice setup --way-back --apply --move-postfix")
 			d.run("diff -I 12525 before <(" + showPostfix + ")") // the port with the PROXY protocol was only for Sluice
 		},
 	}
@@ -282,6 +280,6 @@ func checkSharedPort(d *debian) {
 	d.run("cp ma*.cf /etc/postfix; systemctl restart postfix") // as the upgrade of a mail stack does
 	d.wantFate(toAnn, inMailbox)
 	d.want(d.run("! sluice status"), "CRITICAL", "port_shared", "sluice setup --apply")
-	d.run(findCommands(d.t, d.run("! sluice setup --apply"), "Move it"))
+	d.sayYes("sluice setup --apply")
 	check()
 }

@@ -14,19 +14,21 @@ func TestTutorial(t *testing.T) { runIsolated(t, followTutorial) }
 func followTutorial(t *testing.T) {
 	w := beginWeek(t, newDebian(t), startInternet(t), "")
 	ids := map[string]string{} // the host's, by those of the page
-	var out string
 	for _, s := range readSteps(t) {
 		if strings.Contains(s.commands, "--way-back") { // mail from outside has to pass until then
 			l := w.address(letter{to: "ann"})
 			w.want(w.sendPatiently(l), "250 2.0.0 Ok: queued")
 			w.awaitMail(l)
+			w.checkQueue()
+			w.breakDovecot()
+			w.editConfiguration()
+			w.checkOtherAccounts()
 		}
 		commands := messageID.ReplaceAllStringFunc(s.commands, func(id string) string { return ids[id] })
 		if s.answers != "" {
-			commands = "script --echo never -qec '" + commands + "' /dev/null"
+			commands = atTerminal(commands)
 		}
-		var err error
-		out, err = w.try(commands, s.answers)
+		out, err := w.try(commands, s.answers)
 		t.Logf("%s%s", commands, out)
 		if isRejection := strings.Contains(s.shown, "<** 550"); (err != nil) != isRejection { // swaks fails then
 			t.Fatalf("%s: %v", commands, err)
@@ -35,11 +37,6 @@ func followTutorial(t *testing.T) {
 			t.Errorf("tutorial.md, after %s%v", s.commands, err)
 		}
 	}
-	w.checkQueue()
-	w.breakDovecot()
-	w.editConfiguration()
-	w.checkOtherAccounts()
-	w.run(findCommands(t, out, "The way back"))
 	w.checkPostfixIsBack()
 }
 

@@ -32,6 +32,7 @@ func liveThroughUpgrade(t *testing.T) {
 	w.open("POST", w.api+"/protection", `{"on":true}`)
 	sent := w.checkForecast(batch, forecast)
 	w.open("POST", w.api+"/lists/ann@example.test", `{"add":{"block":["pest.test"]}}`)
+	backup := w.backUp()
 
 	w.checkNothingLost("the upgrade", "rcpt=ann@example.test", func() { w.sendDuring(1, w.upgrade) })
 	w.releaseByAPI(sent[toCleo])
@@ -46,6 +47,10 @@ func liveThroughUpgrade(t *testing.T) {
 	if lines := w.run(`journalctl -t sluice -o cat 2>&1 | grep -i '"level":"error"' || :`); lines != "" {
 		t.Error("errors in the log:\n", lines)
 	}
+
+	w.unpackOnFreshHost(findDebian(), backup)
+	w.run("sluice setup --apply --move-postfix --dovecot=yes")
+	w.checkRestored(sent[quarantined])
 }
 
 // upgrade types the manual's commands, and waits for the end of the old process.

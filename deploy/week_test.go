@@ -105,7 +105,7 @@ func liveWithRecommendations(t *testing.T) {
 	t.Log(out)
 	report := w.run("cat /etc/sluice/setup.txt")
 	w.want(report, "/etc/dovecot/sluice/junk.sieve")
-	w.want(report, strings.Split(w.manual.protect+w.manual.back, "\n")...)
+	w.want(report, strings.Split(w.manual.protect+findCommands(t, w.run("sluice setup --way-back"), "The way back"), "\n")...)
 	w.want(out, strings.Split(regexp.MustCompile(`.* \|\|\s+`).ReplaceAllString(w.manual.relay, ""), "\n")...) // setup knows the condition
 	const button = "Switch protection on"
 	w.want(report, "TAKEN AS")
@@ -163,9 +163,11 @@ func liveWithRecommendations(t *testing.T) {
 	w.want(w.run(sums), before)
 
 	w.checkQueue()
-	w.run(w.manual.back)
+	backup := w.backUp()
+	w.sayYes(w.manual.back)
 	w.checkPostfixIsBack()
 	w.deleteRest(w.run("apt purge sluice"))
+	w.restoreWithScannerAndACME(backup, roots)
 }
 
 // addScanners adds clamd by setup's commands, and a DNS list by the manual's, to a file that takeOver has edited.
@@ -174,10 +176,8 @@ func (w *week) addScanners(commands string) {
 	start, _, _ := strings.Cut(commands, "\n")
 	w.run(start)
 	w.wantRefusal(commands, "clamd does not answer") // it has no signatures yet
-	// clamd's unit wants these two names, and would take minutes to load the real ones.
-	w.run(fmt.Sprintf(`cp /etc/sluice/sluice.yaml edited; umask 022; cd /var/lib/clamav; mkdir main.inc daily.inc
-		echo 'Sluice.Test.Mark:0:*:%x' > test.ndb; %s`, virusMark, start))
-	await(w.t, "clamd", func() bool { return strings.Contains(w.run("cat /var/log/clamav/clamav.log || :"), "Self checking") })
+	w.run("cp /etc/sluice/sluice.yaml edited")
+	w.startClamd()
 	out, _ := w.try("chgrp clamav /run/clamav/clamd.ctl; chmod 660 /run/clamav/clamd.ctl\n"+commands, "") // as on Fedora
 	w.run(findCommands(w.t, out, "not in the group"))
 	w.want(w.run(commands), "in force now")
@@ -188,15 +188,23 @@ func (w *week) addScanners(commands string) {
 	}
 }
 
+func (w *week) startClamd() {
+	w.t.Helper()
+	// clamd's unit wants these two names, and would take minutes to load the real ones.
+	w.run(fmt.Sprintf(`umask 022; cd /var/lib/clamav; mkdir main.inc daily.inc
+		echo 'Sluice.Test.Mark:0:*:%x' > test.ndb; systemctl enable --now clamav-daemon`, virusMark))
+	await(w.t, "clamd", func() bool { return strings.Contains(w.run("cat /var/log/clamav/clamav.log || :"), "Self checking") })
+}
+
 // liveWithSmartHost sets up in one command, with a store, learns only afterwards, and needs its backup.
 func liveWithSmartHost(t *testing.T) {
 	w := beginWeek(t, newDebian(t), startInternet(t), "postconf -e 'relayhost=[smtp.provider.test]:587'")
 	startSink(t, "192.0.2.2:587")
-	w.run(w.manual.install + w.manual.move)
-	out := w.run("sluice setup example.test --store=mail --apply </dev/null\n" + w.manual.relay + w.manual.protect)
+	w.run(w.manual.install)
+	out := w.run(readBlocks(t, "reference/setup.md", "## Run setup from a script")[0] + w.manual.relay + w.manual.protect)
 	w.learn()
 	w.run("systemctl stop sluice.socket sluice\n" + findCommands(t, out, "Back up") + "rm -r /etc/sluice /var/lib/private/sluice")
-	w.run(strings.Join(readBlocks(t, "backup.md", "## Restore")[:2], ""))
+	w.run(readBlocks(t, "backup.md", "### Restore a host that was configured by hand")[0] + readBlocks(t, "backup.md", "### Restore only the store")[0])
 	w.awaitExamples()
 
 	l := w.address(letter{to: "bob"})
@@ -205,7 +213,7 @@ func liveWithSmartHost(t *testing.T) {
 
 	w.checkQueue()
 	w.want(w.run("journalctl -u postfix -o cat"), "relay=smtp.provider.test[192.0.2.2]:587")
-	w.run(w.manual.back)
+	w.sayYes(w.manual.back)
 	w.checkPostfixIsBack()
 }
 
@@ -220,7 +228,7 @@ const (
 	showPostfix = "postconf | grep -v ^process_id; postconf -M"
 )
 
-// A manual has the commands of tutorial.md and install.md.
+// A manual has the commands of tutorial.md and install.md. move has those that setup runs for Postfix.
 type manual struct{ install, plan, move, apply, relay, protect, back string }
 
 func readManual(t *testing.T) manual {
@@ -228,13 +236,13 @@ func readManual(t *testing.T) manual {
 	m := manual{
 		install: readBlocks(t, "tutorial.md", "## 1. Install the package")[0],
 		plan:    readBlocks(t, "tutorial.md", "## 2. Make a plan")[0],
-		move:    readBlocks(t, "tutorial.md", "## 3. Move Postfix off port 25")[0],
-		apply:   readBlocks(t, "tutorial.md", "## 4. Start Sluice")[0],
+		move:    readBlocks(t, "reference/setup.md", "## How Postfix moves")[0],
+		apply:   readBlocks(t, "tutorial.md", "## 3. Start Sluice")[0],
 		relay:   readBlocks(t, "install.md", "### Let Postfix send through Sluice")[0],
 		protect: readBlocks(t, "install.md", "## End shadow mode")[0],
 		back:    readBlocks(t, "install.md", "## Remove Sluice")[0],
 	}
-	all := m.install + m.plan + m.move + m.apply + m.relay + strings.TrimSuffix(m.protect, "sluice reload\n") + strings.TrimSuffix(m.back, "sluice dovecot remove\n")
+	all := m.install + m.plan + m.move + m.apply + m.relay + strings.TrimSuffix(m.protect, "sluice reload\n")
 	if len(regexp.MustCompile(`(?m)^(sluice|apt) `).FindAllString(all, -1)) > 3 || regexp.MustCompile(`editor|openssl`).MatchString(all) {
 		t.Errorf("more than three commands for Sluice, an editor, or a secret by hand:\n%s", all)
 	}
@@ -735,7 +743,7 @@ func (d *debian) checkNoBounce() {
 func (w *week) checkQueue() {
 	w.t.Helper()
 	await(w.t, "an empty queue", func() bool { return w.run("postqueue -j") == "" })
-	w.want(w.run("journalctl --sync; journalctl -u postfix -o cat"), "status=sent")
+	w.want(w.run("journalctl --sync; journalctl -u 'postfix*' -o cat"), "status=sent")
 	w.checkNoBounce()
 }
 

@@ -1,4 +1,4 @@
-# Gives the host of network.sh a podman of its own, a copy of the project in /run/clone, and stand-ins for the public
+# Gives the host of disk.sh a podman of its own, a copy of the project in /run/clone, and stand-ins for the public
 # images, made of this machine's programs. Then it builds the project's Dockerfile.
 set -eu
 [ $PPID = 1 ]
