@@ -95,7 +95,11 @@ func (w *week) checkRestored(held letter) {
 
 // restoreWithScannerAndACME restores a host that has got clamd after its setup, and its certificate by ACME.
 func (w *week) restoreWithScannerAndACME(backup archives, roots *x509.CertPool) {
+	authority := string(must(os.ReadFile(hostRoot + authorityFile)))
 	w.unpackOnFreshHost(findDebian(), backup)
+	w.write(authorityFile, authority)
+	w.wantRefusal(moveByScript, "Test/Morning", "restore the files that it names") // the time zone of releaseFromDigest
+	w.run("sed -i /Morning/d /etc/sluice/sluice.yaml")
 	w.wantRefusal(moveByScript, "the scanner clamav", "wait until it has loaded")
 	w.startClamd()
 	w.run("chgrp clamav /run/clamav/clamd.ctl; chmod 660 /run/clamav/clamd.ctl")
