@@ -103,7 +103,7 @@ func (w *week) failToMove() {
 	}
 }
 
-// refuseWayBack gives the host a spooled message and a customer with its own server, one after the other.
+// refuseWayBack gives the host a spooled message and a customer with its own server, one after the other. Then it lets the way back fail.
 func (w *week) refuseWayBack() {
 	const leave = "sluice setup --way-back --apply --move-postfix"
 	w.wantRefusal(w.manual.back, "Add --move-postfix")
@@ -130,6 +130,14 @@ func (w *week) refuseWayBack() {
 		return !strings.Contains(out, "spooled mail waits")
 	})
 	w.wantRefusal(leave, "mail for shop.test goes to another server")
+
+	// Postfix cannot listen at this address. The way back fails, and a second one has all steps again.
+	w.run("cp edited /etc/sluice/sluice.yaml; postconf -Me '192.0.2.77:2587/inet=192.0.2.77:2587 inet n - y - - smtpd'")
+	before := w.run(showPostfixFiles)
+	out, _ := w.try(leave, "")
+	w.want(out, "senders wait")
+	w.want(w.run(showPostfixFiles), before)
+	w.run("postconf -MX 192.0.2.77:2587/inet; systemctl reset-failed; systemctl restart postfix; systemctl enable --now sluice")
 	w.run("sed 's/shadow: false/shadow: true/' edited > /etc/sluice/sluice.yaml; sluice reload") // so that no copy of one text is taken for spam
 }
 

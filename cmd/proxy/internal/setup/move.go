@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +13,7 @@ import (
 
 const (
 	restartPostfix = "systemctl restart postfix"
-	// keptSuffix names Postfix's files as they were, until Sluice runs. postconf replaces a file, so a hard link
+	// keptSuffix names Postfix's files as they were, while setup changes them. postconf replaces a file, so a hard link
 	// keeps the old one with its owner and mode, and putting it back needs no room on the disk.
 	keptSuffix = ".before-sluice"
 )
@@ -36,6 +37,27 @@ func (p *postfix) checkChangeable(h *Host) error {
 		}
 	}
 	return nil
+}
+
+func (p *postfix) keepFiles(h *Host) (err error) {
+	p.dropKeptFiles(h) // a run that was killed leaves them
+	for _, name := range p.listFiles(h) {
+		err = cmp.Or(err, os.Link(name, name+keptSuffix))
+	}
+	return err
+}
+
+func (p *postfix) putFilesBack(h *Host) (err error) {
+	for _, name := range p.listFiles(h) {
+		err = cmp.Or(err, os.Rename(name+keptSuffix, name))
+	}
+	return err
+}
+
+func (p *postfix) dropKeptFiles(h *Host) {
+	for _, name := range p.listFiles(h) {
+		_ = os.Remove(name + keptSuffix) // mostly there is none
+	}
 }
 
 // formatMove returns the commands by which Postfix leaves port 25, and says who runs them.
@@ -77,12 +99,9 @@ func (d *dialog) confirm(question string) error {
 func (p *Plan) moveAndApply(ctx context.Context, out io.Writer) error {
 	fmt.Fprintln(out, "\nMoving Postfix off port 25.")
 	lasting := context.WithoutCancel(ctx)
-	for _, name := range p.postfix.listFiles(p.host) {
-		_ = os.Remove(name + keptSuffix) // a run that was killed leaves it
-		if err := os.Link(name, name+keptSuffix); err != nil {
-			return p.explain(fmt.Sprintf("Setup could not undo its changes to Postfix (%v), so run them yourself:\n%s", err, formatCommands(p.move...)), "Nothing was changed.")
-		}
-		defer os.Remove(name + keptSuffix)
+	defer p.postfix.dropKeptFiles(p.host)
+	if err := p.postfix.keepFiles(p.host); err != nil {
+		return p.explain(fmt.Sprintf("Setup could not undo its changes to Postfix (%v), so run them yourself:\n%s", err, formatCommands(p.move...)), "Nothing was changed.")
 	}
 	next := &Plan{
 		Learn: p.Learn, Force: p.Force, host: p.host, answers: p.answers, isWritten: p.isWritten, isRestored: p.isRestored,
@@ -103,22 +122,18 @@ func (p *Plan) moveAndApply(ctx context.Context, out io.Writer) error {
 
 // putBack gives Postfix the files from before the move, which p describes, and says how that went.
 func (p *postfix) putBack(ctx context.Context, h *Host) string {
-	for _, name := range p.listFiles(h) {
-		if err := os.Rename(name+keptSuffix, name); err != nil {
-			return fmt.Sprintf("Postfix's files could not be put back (%v). \"sluice setup --way-back\" prints the commands for that.", err)
-		}
+	if err := p.putFilesBack(h); err != nil {
+		return fmt.Sprintf("Postfix's files could not be put back (%v). \"sluice setup --way-back\" prints the commands for that.", err)
 	}
 	_ = systemctl(ctx, h, "reset-failed", "postfix*") // it may have failed too often for another start
 	switch err := h.runInShell(ctx, []string{restartPostfix}); {
 	case err != nil:
-		return "Postfix's files are as they were, but it does not start, so senders wait. " + postfixReason
+		return "Postfix's files are as they were, but it does not start, so senders wait. \"postfix check\" or \"journalctl -u 'postfix*'\" has the reason."
 	case !p.hasPublicPort():
 		return `Postfix's files are as they were, without port 25. "sluice setup --way-back --apply" gives it that port.`
 	}
 	return "Postfix has port 25 again, and its files are as they were."
 }
-
-const postfixReason = `"postfix check" or "journalctl -u 'postfix*'" has the reason.`
 
 // runInShell runs commands as they are printed, up to the first that fails.
 func (h *Host) runInShell(ctx context.Context, commands []string) error {

@@ -7,10 +7,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/internal/ui/manual"
+	"sluice/policy"
 )
 
 // hasBackup reports whether setup's configuration has come from another host. A backup has only configFolder and the
@@ -41,11 +43,7 @@ func (p *Plan) followBackup(ctx context.Context) error {
 	if len(conf.ACME.Key) > 0 && strings.HasSuffix(string(conf.ACME.Address), ":80") { // else a web server has that port
 		a.ACME = yes
 	}
-	if routes := conf.Policy.Routes(); len(routes) > 0 && len(routes[0].Servers) > 0 {
-		if server := routes[0].Servers[0].Address; a.Server != "" || !h.isOwn(server) { // else it is this host's Postfix
-			a.Server = server
-		}
-	}
+	p.followRoutes(conf)
 	p.console = string(conf.Console.Address)
 	for _, s := range conf.Stores {
 		if string(s.URL) == "file://"+h.path(stateFolder) && !h.has(privateFolder) && !h.hasStoredData() {
@@ -58,6 +56,29 @@ func (p *Plan) followBackup(ctx context.Context) error {
 		}
 	}
 	return p.checkScanners(ctx, conf)
+}
+
+// followRoutes finds the server of the first domain. If that is this host's Postfix, it has to know the other domains too.
+func (p *Plan) followRoutes(conf *assemble.Loaded) {
+	a := &p.answers
+	for _, rt := range conf.Policy.Routes() {
+		if len(rt.Servers) == 0 || !slices.Contains(rt.Domains, a.Domains[0]) {
+			continue
+		}
+		if server := rt.Servers[0].Address; a.Server != "" || !p.host.isOwn(server) {
+			a.Server = server
+			return
+		}
+		if p.postfix == nil || len(p.postfix.unlisted) > 0 {
+			return
+		}
+		unknown := slices.DeleteFunc(slices.Clone(rt.Domains), func(domain string) bool {
+			return slices.Contains(p.postfix.domains, domain) || policy.IsPattern(domain) || domain == string(conf.Hostname) // the host may have a new name
+		})
+		if len(unknown) > 0 {
+			p.riskf("Postfix does not take mail for %s, which Sluice would hand to it. Configure that there, or take it out of the routes.", strings.Join(unknown, ", "))
+		}
+	}
 }
 
 const restoreGuide = manual.Folder + "/backup.md"

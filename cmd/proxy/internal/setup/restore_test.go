@@ -38,6 +38,9 @@ func TestRestoreFollowsTheFileAndNotItsFirstAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.write(answersFile, (&Answers{Domains: []string{"y.test"}, Store: storeMail}).formatLine()) // as the package has proposed
+	if NewAddition(&h.Host, Answers{}, true) != nil {
+		t.Error("the plan from before the backup counts as an addition")
+	}
 	before := h.snapshot()[ConfigFile]
 	_, err := h.setup(Answers{}, true, "")
 	wantWords(t, fmt.Sprint(err), "The store would begin empty", "--force")
@@ -58,6 +61,10 @@ func TestRestoreWaitsForWhatTheFileNames(t *testing.T) {
 		"scanner": {func(h *fakeHost) {
 			h.write(ConfigFile, h.snapshot()[ConfigFile][11:]+fmt.Sprintf("antivirus: {engines: [{name: clamav, address: %q}]}\n", smtptest.FreeAddr(h.t)))
 		}, "the scanner clamav"},
+		"domain": {func(h *fakeHost) {
+			h.write(ConfigFile, strings.Replace(h.snapshot()[ConfigFile][11:], "routes:\n", "routes:\n  - {domains: [shop.test], servers: [{address: \"192.0.2.9:25\"}], tls: none}\n", 1))
+			h.outputs["postconf -x"] = strings.NewReplacer("hash:/v", "", "proxy:mysql:/etc/postfix/d.cf", "").Replace(h.outputs["postconf -x"])
+		}, "does not take mail for other.test, which"},
 		"secret":  {func(h *fakeHost) { _ = os.Remove(h.path(consoleSecret)) }, "restore the files that it names"},
 		"Postfix": {func(h *fakeHost) { h.outputs["postconf -x"] = "!not found" }, "Install Postfix"},
 	} {

@@ -66,7 +66,7 @@ func newHost(t *testing.T) *fakeHost {
 			return nil
 		},
 	}
-	h.outputs = map[string]string{"postconf": "!not found", "systemctl is-active": "!inactive"}
+	h.outputs = map[string]string{"postconf": "!not found", "systemctl is-active": "!inactive", "systemctl is-enabled": "!disabled"}
 	h.server = h.startServer(&smtptest.Server{Extensions: []string{"SIZE 10240000", "XCLIENT ADDR NAME"}})
 	sample, err := os.ReadFile("../../../../deploy/packages/sluice.yaml")
 	if err != nil {

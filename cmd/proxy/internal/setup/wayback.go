@@ -24,6 +24,7 @@ type WayBack struct {
 
 	host         *Host
 	postfix      *postfix // nil: this host has none
+	answers      *Answers // nil: setup has not written the configuration
 	isConfigured bool
 
 	// The commands for Sluice, Postfix and Dovecot, in the order in which they are run.
@@ -45,8 +46,8 @@ func FindWayBack(ctx context.Context, h *Host) (*WayBack, error) {
 	if sampleLines.Match(text) {
 		text = nil
 	}
-	w := &WayBack{host: h, postfix: readPostfix(ctx, h), isConfigured: len(text) > 0}
-	if systemctl(ctx, h, "is-active", "--quiet", "sluice.socket") == nil {
+	w := &WayBack{host: h, postfix: readPostfix(ctx, h), answers: readAnswers(h.path(ConfigFile)), isConfigured: len(text) > 0}
+	if systemctl(ctx, h, "is-active", "--quiet", "sluice.socket") == nil || systemctl(ctx, h, "is-enabled", "--quiet", "sluice.socket") == nil {
 		w.stop = []string{"systemctl disable --now sluice.socket sluice.service sluice-acme.socket sluice-console.socket"}
 	}
 	if w.postfix != nil {
@@ -62,11 +63,15 @@ func (w *WayBack) listCommands() []string { return slices.Concat(w.stop, w.undo,
 
 // isForOtherServer reports whether Sluice is known to stand before something else than this host's Postfix.
 func (w *WayBack) isForOtherServer() bool {
-	if len(w.undo) == 0 {
+	if len(w.undo) == 0 && !w.isPostfixBack() {
 		return len(w.stop) > 0
 	}
-	a := readAnswers(w.host.path(ConfigFile))
-	return a != nil && a.Server != "" && !w.host.isOwn(a.Server)
+	return w.answers != nil && w.answers.Server != "" && !w.host.isOwn(w.answers.Server)
+}
+
+// isPostfixBack reports whether setup has put Sluice before this host's Postfix, which has the public port 25 again.
+func (w *WayBack) isPostfixBack() bool {
+	return w.answers != nil && w.answers.Server == "" && w.postfix != nil && w.postfix.hasPublicPort()
 }
 
 // Print prints the commands.
@@ -115,11 +120,27 @@ func (w *WayBack) Apply(ctx context.Context, readLoad func() (Load, error), quar
 	}
 	ctx, stop := CatchInterrupt(ctx) // half of the commands would leave port 25 closed
 	defer stop()
-	if err := w.host.runInShell(context.WithoutCancel(ctx), w.listCommands()); err != nil {
-		return fmt.Errorf("%w\nThose before it have run. Fix the cause, and run it and those after it yourself", err)
+	fmt.Fprintln(out, "\nTaking the way back. Messages under way finish first.")
+	if err := w.run(context.WithoutCancel(ctx)); err != nil {
+		return err
 	}
-	fmt.Fprintln(out, "\nSluice is out of the mail flow. Its configuration, keys and store stay.")
+	fmt.Fprintln(out, "Sluice is out of the mail flow. Its configuration, keys and store stay.")
 	return nil
+}
+
+// run leaves Postfix's files as they were if it fails, so that the next run finds all of its steps again.
+func (w *WayBack) run(ctx context.Context) error {
+	if len(w.stop)+len(w.undo) > 0 {
+		defer w.postfix.dropKeptFiles(w.host)
+		if err := w.postfix.keepFiles(w.host); err != nil {
+			return fmt.Errorf("setup could not undo its changes to Postfix (%w), so run these commands yourself. Nothing was changed", err)
+		}
+		if err := w.host.runInShell(ctx, slices.Concat(w.stop, w.undo)); err != nil {
+			return errors.Join(err, w.postfix.putFilesBack(w.host),
+				errors.New("port 25 may be closed, so senders wait. Fix the cause, and take the way back again; or restart Postfix, and enable and start Sluice"))
+		}
+	}
+	return w.host.runInShell(ctx, w.junk)
 }
 
 // check fails if the commands would lose mail, or if setup should not run them.
@@ -130,7 +151,7 @@ func (w *WayBack) check(readLoad func() (Load, error)) error {
 		return errors.New("only root may run these commands. Run it with sudo")
 	case len(w.undo)+len(w.stop) == 0:
 		return nil
-	case len(w.undo) == 0:
+	case len(w.undo) == 0 && !w.isPostfixBack():
 		return errors.New("your mail server is no Postfix of this host, and has to change too. " + redirect)
 	}
 	if err := w.postfix.checkChangeable(w.host); err != nil {
@@ -154,8 +175,10 @@ func (w *WayBack) check(readLoad func() (Load, error)) error {
 	return nil
 }
 
+// isPostfix reports whether a server is this host's Postfix. One that has port 25 again may have lost Sluice's port.
 func (w *WayBack) isPostfix(server policy.Server) bool {
-	return w.host.isOwn(server.Address) && slices.ContainsFunc(w.postfix.services, func(s service) bool { return s.listensAt(server.Address) })
+	listens := slices.ContainsFunc(w.postfix.services, func(s service) bool { return s.listensAt(server.Address) })
+	return w.host.isOwn(server.Address) && (listens || w.isPostfixBack())
 }
 
 var loopbackPort = regexp.MustCompile(`^\[?(?:127\.0\.0\.1|localhost|::1)\]?(:\d+)$`)
@@ -178,7 +201,7 @@ func (p *postfix) listUndo(configuration string) (commands []string) {
 	switch {
 	case len(moved) > 0:
 		return append(commands, p.listReturn(moved[0][nameColumn])...)
-	case p.hasClosedPort() && (configuration != "" || len(p.listAdded("")) > 0):
+	case p.hasClosedPort() && configuration != "" || len(p.listAdded("")) > 0:
 		return append(commands, p.listReturn("")...)
 	case len(commands) > 0:
 		return append(commands, "postfix reload")

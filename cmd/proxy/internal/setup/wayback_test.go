@@ -49,8 +49,11 @@ func TestWayBackRunsOnlyIfItLosesNothing(t *testing.T) {
 		change  func(*wayBackTrial)
 		refusal string
 	}{
-		"yes":           {func(*wayBackTrial) {}, ""},
-		"flag":          {func(w *wayBackTrial) { w.HasTerminal, w.hasFlag, w.typed = false, true, "" }, ""},
+		"yes":  {func(*wayBackTrial) {}, ""},
+		"flag": {func(w *wayBackTrial) { w.HasTerminal, w.hasFlag, w.typed = false, true, "" }, ""},
+		"stopped": {func(w *wayBackTrial) {
+			w.outputs["systemctl is-active"], w.outputs["systemctl is-enabled"] = "!inactive", "enabled"
+		}, ""},
 		"no":            {func(w *wayBackTrial) { w.typed = "no\n" }, "Nothing was changed"},
 		"Enter":         {func(w *wayBackTrial) { w.typed = "\n" }, "has no answer"},
 		"script":        {func(w *wayBackTrial) { w.HasTerminal = false }, "Add --move-postfix"},
@@ -60,8 +63,12 @@ func TestWayBackRunsOnlyIfItLosesNothing(t *testing.T) {
 		"store down":    {func(w *wayBackTrial) { w.failure = errors.New("no store answers") }, "no store answers"},
 		"customer":      {func(w *wayBackTrial) { w.loads[0].Routes[0] = routeTo("shop.test", "mx.shop.test:25") }, "mail for shop.test goes to another server"},
 		"other program": {func(w *wayBackTrial) { w.loads[0].Routes[0] = routeTo("y.test", "127.0.0.1:9") }, "another server"},
-		"no Postfix":    {func(w *wayBackTrial) { w.outputs["postconf -x"] = "!not found" }, "no Postfix of this host"},
-		"read-only":     {func(w *wayBackTrial) { _ = os.Chmod(w.path("/etc/postfix/main.cf"), 0o444) }, "main.cf is read-only"},
+		"idle Postfix": {func(w *wayBackTrial) {
+			w.installPostfix("")
+			w.write(ConfigFile, (&Answers{Domains: []string{"y.test"}, Server: w.server}).formatLine())
+		}, "no Postfix of this host"},
+		"no Postfix": {func(w *wayBackTrial) { w.outputs["postconf -x"] = "!not found" }, "no Postfix of this host"},
+		"read-only":  {func(w *wayBackTrial) { _ = os.Chmod(w.path("/etc/postfix/main.cf"), 0o444) }, "main.cf is read-only"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHost(t)
@@ -93,6 +100,29 @@ func TestWayBackRunsOnlyIfItLosesNothing(t *testing.T) {
 			}
 			wantWords(t, out.String(), "Quarantined messages: 3.", "out of the mail flow")
 			wantWords(t, ran, "systemctl disable --now", "postconf -X master_service_disable", restartPostfix)
+		})
+	}
+}
+
+// A mail stack may have put its files back, and a way back may have been killed.
+func TestWayBackEndsWhatIsLeft(t *testing.T) {
+	for services, want := range map[string]string{
+		"": "systemctl disable --now",
+		"127.0.0.1:25 inet n - y - - smtpd -o " + loopbackMark: "postconf -MX 127.0.0.1:25/inet",
+	} {
+		t.Run(want, func(t *testing.T) {
+			h := newHost(t)
+			h.movePostfix(h.server)
+			h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, true, "")
+			h.installPostfix(services)
+			h.outputs["systemctl is-active"] = "active"
+			way := h.findWayBack()
+			way.MovePostfix = true
+			readLoad := func() (Load, error) { return Load{Routes: []*policy.Route{routeTo("y.test", h.server)}}, nil }
+			if err := way.Apply(t.Context(), readLoad, "", nil, new(strings.Builder)); err != nil {
+				t.Fatal(err)
+			}
+			wantWords(t, strings.Join(h.listScripts(), "\n"), want)
 		})
 	}
 }
