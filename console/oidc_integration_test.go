@@ -3,6 +3,7 @@
 package console
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -47,7 +48,9 @@ func TestSignOnInChromium(t *testing.T) {
 	}
 	press := func(button, address string) {
 		t.Helper()
-		see[string](t, ctx, `document.querySelector("input").value = "`+address+`"`)
+		see[string](t, ctx, `document.querySelector("input:not([name=once])").value = "`+address+`"`)
+		ctx, cancel := context.WithTimeout(ctx, smtptest.Patience) // a form that the browser refuses gets no response
+		defer cancel()
 		if _, err := chromedp.RunResponse(ctx, chromedp.Click(button)); err != nil {
 			t.Fatal(err)
 		}
