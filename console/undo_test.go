@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
+	"sluice/internal/testkit/smtptest"
 	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 	"sluice/settings"
@@ -114,6 +115,7 @@ func makeRandomForm(random *rand.Rand) (path string, fields []string) {
 }
 
 func TestRandomSavesAreUndone(t *testing.T) {
+	smtptest.Unraced(t, "it sends one request after the other")
 	for seed := range uint64(3) {
 		w, random := newWorld(t), rand.New(rand.NewPCG(seed, 149))
 		w.fill()
