@@ -46,7 +46,8 @@ func TestTrialOnTwoPodsAfterRestart(t *testing.T) {
 				tried.After = nil
 				return g.tryAPI(pod, "POST /what-if", `{"owner": "y.test", `+change+`}`, &tried) && tried.Messages >= 6
 			})
-			maps.DeleteFunc(tried.After, func(_ string, n int) bool { return n == 0 }) // the API names every action
+			// The API also names the actions without mail.
+			maps.DeleteFunc(tried.After, func(_ string, n int) bool { return n == 0 })
 			if !maps.Equal(tried.After, want) || !tried.Incomplete { // the store is younger than a week
 				t.Errorf("pod %d, with %s: %+v, want %v", pod, change, tried, want)
 			}
