@@ -165,9 +165,14 @@ func TestOneSaveIsOneRow(t *testing.T) {
 	wantTexts(t, text(it.press("/changes", "time", at)), []string{web.ErrChangedAgain.Text})
 	w.wantInForce(before)
 
-	w.save("ops", settings.Change{Owner: ann, Kind: settings.Threshold, Name: "tag", Value: "2"})
+	w.save("ops", settings.Change{Owner: ann, Kind: settings.Threshold, Name: "tag", Value: "2"}) // as in the Save, but now a colleague's
+	before = w.inForce()
+	wantTexts(t, text(it.press("/changes", "time", at)), []string{web.ErrChangedAgain.Text})
+	w.wantInForce(before)
+
+	w.save("ops", settings.Change{Owner: ann, Kind: settings.Threshold, Name: "tag"})
 	w.save("ops", settings.Change{Owner: ann, Kind: settings.Threshold, Name: "reject"})
-	it.press("/changes", "time", at) // one part is as it has saved it, and one as it was before
+	it.press("/changes", "time", at) // these parts are as they were before it
 	w.wantInForce(nil)
 	wantTexts(t, text(it.press("/changes", "time", at)), []string{web.ErrChangedAgain.Text})
 }

@@ -41,7 +41,7 @@ func PlanUndo(s settings.Save, now time.Time) (changes []settings.Change, _ erro
 		if IsFinal(r.Kind) {
 			continue
 		}
-		if !stands || r.Latest != r.Value && r.Latest != r.Before { // a part may have been taken back, or changed and restored
+		if !stands || !r.Stands && r.Latest != r.Before { // a part may have been taken back already
 			return nil, ErrChangedAgain
 		}
 		back := settings.Change{Owner: r.Owner, Kind: r.Kind, Name: r.Name}
