@@ -180,6 +180,16 @@ func see[T any](t *testing.T, ctx context.Context, script string) T {
 	return found
 }
 
+// leave runs a script that leads to another page. Chromium drops the script's answer if that page comes first, as one
+// from its back/forward cache can.
+func leave(t *testing.T, ctx context.Context, script string) {
+	t.Helper()
+	_, err := chromedp.Run(ctx, chromedp.Evaluate[int](script+"; 0"))
+	if err != nil && !strings.Contains(err.Error(), "Inspected target navigated or closed") {
+		t.Fatal(err)
+	}
+}
+
 // violations returns the accessibility problems that axe finds in the page.
 func violations(t *testing.T, ctx context.Context, axe string) []string {
 	t.Helper()
@@ -229,12 +239,12 @@ func TestOneTapInChromium(t *testing.T) {
 		})
 	}
 	await("The message is on its way")
-	see[int](t, ctx, fmt.Sprintf("location = %q; 0", block))
+	leave(t, ctx, fmt.Sprintf("location = %q", block))
 	await("Its sender is blocked")
-	see[int](t, ctx, `document.querySelector("[name=undo] + button").click(); 0`)
+	leave(t, ctx, `document.querySelector("[name=undo] + button").click()`)
 	await("Undone")
 	// A browser that restores the tab asks for the link again. That is no tap.
-	see[int](t, ctx, `history.pushState(null, "", location.href); location.reload(); 0`)
+	leave(t, ctx, `history.pushState(null, "", location.href); location.reload()`)
 	await("Do you want to block this sender?")
 	see[bool](t, ctx, "new Promise(done => requestAnimationFrame(() => requestAnimationFrame(() => done(true))))")
 	if !see[bool](t, ctx, `!!document.querySelector("[data-press]")`) || len(w.book.Of(ann, settings.Block)) > 0 || len(w.book.Of(ann, settings.Release)) != 2 {

@@ -32,6 +32,8 @@ type slowBrowser struct {
 	url      string
 	forms    atomic.Int32 // that have reached the server
 	clicking sync.RWMutex // keeps answers back, so that both clicks hit the same page on a busy machine
+
+	hasScripts bool
 }
 
 func (b *slowBrowser) serve(w *world) {
@@ -80,20 +82,23 @@ func (b *slowBrowser) pressTwice(button, words string) {
 	b.t.Helper()
 	at := see[[]float64](b.t, b.ctx, fmt.Sprintf(`{ const b = document.querySelector(%q); b.scrollIntoView();
 		const r = b.getBoundingClientRect(); [r.x + r.width / 2, r.y + r.height / 2] }`, button))
+	before := b.forms.Load()
 	b.clicking.Lock()
 	for count := range int64(2) {
 		click := input.DispatchMouseEventParams{Type: "mousePressed", X: at[0], Y: at[1], Button: "left", ClickCount: count + 1}
 		b.do(order(input.DispatchMouseEvent, click))
 		click.Type = "mouseReleased"
 		b.do(order(input.DispatchMouseEvent, click))
-		time.Sleep(100 * time.Millisecond)
+		if count == 0 || !b.hasScripts { // a second click can cancel a form that is not yet on its way
+			smtptest.Await(b.t, smtptest.Patience, "the form", func() bool { return int64(b.forms.Load()-before) > count })
+		}
 	}
 	b.clicking.Unlock()
 	b.await(words)
 	b.do(order(page.Reload, page.ReloadParams{}))
 	b.await(words)
 	b.do(chromedp.Navigate(b.url + "/manual"))
-	see[int](b.t, b.ctx, `history.back(); 0`)
+	leave(b.t, b.ctx, `history.back()`)
 	b.awaitTrue("the page before", `location.pathname != "/manual"`) // the kept page, or the offer to send the form again
 	b.do(order(page.Reload, page.ReloadParams{}))
 	b.await(words)
@@ -102,7 +107,7 @@ func (b *slowBrowser) pressTwice(button, words string) {
 func TestDoubleClicksAndReloadsInChromium(t *testing.T) {
 	smtptest.Unraced(t, "TestSecondPressWaitsForTheFirst sends forms at the same time")
 	for _, hasScripts := range []bool{true, false} {
-		b, w := &slowBrowser{t: t, ctx: browse(t)}, newStocked(t)
+		b, w := &slowBrowser{t: t, ctx: browse(t), hasScripts: hasScripts}, newStocked(t)
 		w.fill()
 		addFactors(w.Console, w.book.Book)
 		b.serve(w.world)
@@ -123,7 +128,7 @@ func TestDoubleClicksAndReloadsInChromium(t *testing.T) {
 		}
 
 		w.visit(t, b.ctx, 1280, 900, "/second-factor")
-		see[int](t, b.ctx, `window.isSeen = true; document.querySelector("[value=begin]").click(); 0`)
+		leave(t, b.ctx, `window.isSeen = true; document.querySelector("[value=begin]").click()`)
 		b.await("Scan this")
 		code := app{w: w.world, secret: see[string](t, b.ctx, `document.getElementById("key").innerText`)}.next()
 		see[int](t, b.ctx, fmt.Sprintf(`document.getElementById("code").value = %q; 0`, code))

@@ -63,7 +63,7 @@ func TestRestoreGoesOnInChromium(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	see[int](t, ctx, `since.value = "2026-12-01T00:00"; since.form.requestSubmit(); 0`)
+	leave(t, ctx, `since.value = "2026-12-01T00:00"; since.form.requestSubmit()`)
 	smtptest.Await(t, smtptest.Patience, "the last page", func() bool {
 		title, _ := chromedp.Run(ctx, chromedp.Evaluate[string]("document.title")) // fails between pages
 		return title == "101 messages restored"
