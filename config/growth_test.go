@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,7 +37,7 @@ func TestPiecesGiveTheSameTree(t *testing.T) {
 		if got := treeInPieces("f", text, 1, &parts); !reflect.DeepEqual(got, want) || !reflect.DeepEqual(parts, whole) {
 			t.Errorf("the trees differ, or the problems %v and %v, for\n%s", parts, whole, text)
 		}
-		if n := len(piecesOf(text, 1)); n != 18 {
+		if n := len(slices.Collect(piecesOf(text, 1))); n != 48 {
 			t.Errorf("%d pieces", n)
 		}
 	}

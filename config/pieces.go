@@ -1,64 +1,148 @@
 package config
 
-import "strings"
+import (
+	"iter"
+	"strings"
+)
 
-// pieceSize is about the size of the pieces in which a long file is parsed: 32 KiB. The parser
-// needs a hundred times the memory of its input, and more than twice the time for twice as much.
+// pieceSize is about the size of the pieces in which a long file is parsed: 32 KiB. The parser needs a hundred times
+// the memory of its input, and for a map four times the time for twice as many keys.
 const pieceSize = 32 << 10
 
 // A piece is a part of a YAML file that can be parsed alone.
 type piece struct {
 	text string
-	// before is the number of lines of the file that come before the first line of text. In all
-	// pieces but the first, that line repeats the key of the list which the piece continues.
+	// depth is the number of lines at the beginning of text that only repeat the keys and dashes which lead to the map
+	// or list that the piece continues.
+	depth int
+	// before is what has to be added to the number of a line in text, for its number in the file.
 	before int
 }
 
-// piecesOf divides a file between the items of the lists routes and tenants, where each begins with
-// a dash on a line of its own. size is the least size of a piece.
-func piecesOf(text string, size int) (all []piece) {
-	var key, dash, head string // the list that is being read, how its items begin, and the piece's first line
-	start, offset, first, number := 0, 0, 0, 0
-	for line := range strings.Lines(text) {
-		content := strings.TrimLeft(line, " ")
-		switch {
-		case strings.TrimSpace(content) == "" || content[0] == '#':
-		case key != "" && dash == "" && strings.HasPrefix(content, "- "):
-			dash = line[:len(line)-len(content)+len("- ")]
-		case dash != "" && strings.HasPrefix(line, dash):
-			if offset-start >= size {
-				all = append(all, piece{head + text[start:offset], first})
-				head, start, first = key+":\n", offset, number-1
+// piecesOf divides a file between the entries of its long maps and lists, at any depth. size is the least size of a piece.
+func piecesOf(text string, size int) iter.Seq[piece] {
+	return func(yield func(piece) bool) {
+		var o outline
+		var next piece
+		start, offset, number := 0, 0, 0
+		for line := range strings.Lines(text) {
+			if around, begin, isEntry := o.add(line, offset); isEntry && offset-max(start, begin) >= size {
+				next.text += text[start:offset]
+				if !yield(next) {
+					return
+				}
+				next = piece{text: headOf(around), depth: len(around), before: number - len(around)}
+				start = offset
 			}
-		case len(content) == len(line) || dash == "":
-			key, dash = longListIn(line), ""
+			offset += len(line)
+			number++
 		}
-		offset, number = offset+len(line), number+1
+		next.text += text[start:]
+		yield(next)
 	}
-	return append(all, piece{head + text[start:], first})
 }
 
-// longListIn returns "routes" or "tenants" if a line has that key of the top level and no value, else "".
-func longListIn(line string) string {
-	line, _, _ = strings.Cut(line, " #")
-	key, is := strings.CutSuffix(strings.TrimRight(line, " \r\n"), ":")
-	if is && (key == "routes" || key == "tenants") {
-		return key
-	}
-	return ""
+// An outline follows the indentation of a file. It reads no values, and leaves all mistakes to the parser.
+type outline struct {
+	open      []block // those around the last line, the outermost first
+	continues bool    // the last line ended as one between brackets does, where indentation means nothing
 }
 
-// continueWith adds the tree of the next piece to n. It reports whether both have the form that
-// piecesOf has seen.
-func (n *node) continueWith(next *node) bool {
-	if len(n.pairs) == 0 || len(next.pairs) == 0 {
+// A block is a map or a list without brackets, as far as it has been read.
+type block struct {
+	column int
+	begin  int    // its offset in the file
+	lead   string // "-" or the key with its colon, of the last entry; "" if that line has neither
+	isLeaf bool   // that entry has a value or an anchor, so what stands below it has to stay together
+}
+
+// add reads the line at an offset. isEntry is true if the line begins a further entry of a block. That block began at
+// the offset begin, and stands within around.
+func (o *outline) add(line string, offset int) (around []block, begin int, isEntry bool) {
+	content := strings.TrimLeft(line, " ")
+	column := len(line) - len(content)
+	content, _, _ = strings.Cut(content, " #")
+	content = strings.TrimRight(content, " \t\r\n")
+	if content == "" || content[0] == '#' {
+		return nil, 0, false
+	}
+	lead, rest := cutLead(content)
+	mayBegin := !o.continues
+	o.continues = strings.ContainsAny(content[len(content)-1:], ",[{")
+
+	b := block{column: column, begin: offset, lead: lead, isLeaf: lead == "" || rest != ""}
+	sibling, hasSibling := o.closeFor(b)
+	around = o.open
+	if len(around) > 0 && around[len(around)-1].isLeaf {
+		return nil, 0, false
+	}
+	if hasSibling {
+		b.begin = sibling.begin
+	}
+	o.open = append(o.open, b)
+	if lead == "-" && rest != "" {
+		if key, value := cutLead(rest); key != "" { // the item is a map that begins in this line
+			o.open[len(around)].isLeaf = false
+			o.open = append(o.open, block{column: column + len(content) - len(rest), begin: offset, lead: key, isLeaf: value != ""})
+		}
+	}
+	return around, b.begin, mayBegin && lead != "" && sibling.lead != ""
+}
+
+// closeFor ends the blocks to whose last entry a line that begins as next does not belong. It returns the one that next
+// continues, if there is one.
+func (o *outline) closeFor(next block) (sibling block, ok bool) {
+	for len(o.open) > 0 {
+		last := o.open[len(o.open)-1]
+		isAlike := (last.lead == "-") == (next.lead == "-")
+		if last.column < next.column || last.column == next.column && !isAlike && next.lead == "-" {
+			break // a list may stand in the column of its key
+		}
+		o.open = o.open[:len(o.open)-1]
+		if last.column == next.column && isAlike {
+			return last, true
+		}
+	}
+	return block{}, false
+}
+
+// cutLead divides the content of a line behind its dash, or behind the colon of its key. lead is "" if it has neither.
+func cutLead(content string) (lead, rest string) {
+	if strings.ContainsAny(content[:1], "[]{},:?&!|>") {
+		return "", content
+	}
+	for i := range len(content) {
+		isMark := content[i] == ':' || i == 0 && content[i] == '-'
+		if isMark && (i+1 == len(content) || content[i+1] == ' ' || content[i+1] == '\t') {
+			return content[:i+1], strings.TrimLeft(content[i+1:], " \t")
+		}
+	}
+	return "", content
+}
+
+// headOf returns a line for the last entry of each block.
+func headOf(around []block) string {
+	var head strings.Builder
+	for _, b := range around {
+		head.WriteString(strings.Repeat(" ", b.column) + b.lead + "\n")
+	}
+	return head.String()
+}
+
+// continueWith adds the tree of the next piece to n. It reports whether both have the form that piecesOf has seen.
+func (n *node) continueWith(next *node, depth int) bool {
+	switch {
+	case n.kind != next.kind, len(n.items)+len(n.pairs) == 0, len(next.items)+len(next.pairs) == 0:
+		return false
+	case depth == 0:
+	case n.kind == list && n.items[len(n.items)-1].continueWith(next.items[0], depth-1):
+		next.items = next.items[1:]
+	case n.kind == mapping && n.pairs[len(n.pairs)-1].value.continueWith(next.pairs[0].value, depth-1):
+		next.pairs = next.pairs[1:]
+	default:
 		return false
 	}
-	last, more := n.pairs[len(n.pairs)-1], next.pairs[0]
-	if last.key != more.key || last.value.kind != list || more.value.kind != list {
-		return false
-	}
-	last.value.items = append(last.value.items, more.value.items...)
-	n.pairs = append(n.pairs, next.pairs[1:]...)
+	n.items = append(n.items, next.items...)
+	n.pairs = append(n.pairs, next.pairs...)
 	return true
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
 )
 
@@ -15,7 +14,7 @@ import (
 // withoutStars reports each star that begins a value but not an alias. It returns text with a
 // letter in place of each such star, so that the rest can be read, and the positions of the stars.
 // names has the anchors above text, and gets those in it.
-func withoutStars(file, text string, names map[string]bool, ps *Problems) (string, map[Position]bool) {
+func withoutStars(file, text string, tokens token.Tokens, names map[string]bool, ps *Problems) (string, map[Position]bool) {
 	if !strings.ContainsAny(text, "*&") {
 		return text, nil
 	}
@@ -24,7 +23,6 @@ func withoutStars(file, text string, names map[string]bool, ps *Problems) (strin
 	var line []rune  // with the last star, as goccy counts characters
 	var end Position // of the last star's word, which may have more stars
 	key := ""
-	tokens := lexer.Tokenize(text)
 	for i, t := range tokens {
 		at := Position{File: file, Line: t.Position.Line, Column: t.Position.Column}
 		switch {

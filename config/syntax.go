@@ -9,7 +9,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
 )
 
@@ -17,7 +16,7 @@ import (
 
 // unreadable reports an encoding other than UTF-8, and characters that come from web pages and word
 // processors, such as typographic quotes. found is true if it reported anything.
-func unreadable(file, text string, ps *Problems) (found bool) {
+func unreadable(file, text string, tokens token.Tokens, ps *Problems) (found bool) {
 	if !utf8.ValidString(text) {
 		line := 1 + strings.Count(text[:strings.IndexFunc(text, func(r rune) bool { return r == utf8.RuneError })], "\n")
 		ps.errorf(Position{File: file, Line: line, Column: 1}, "not UTF-8; save the file in that encoding")
@@ -26,7 +25,7 @@ func unreadable(file, text string, ps *Problems) (found bool) {
 	if !strings.ContainsFunc(text, func(r rune) bool { return lookAlike(r) != "" }) {
 		return false
 	}
-	for _, t := range lexer.Tokenize(text) {
+	for _, t := range tokens {
 		if t.Type != token.StringType { // in quotes and comments they are allowed
 			continue
 		}

@@ -66,7 +66,7 @@ func treeOf(file string, text []byte, ps *Problems) *node {
 func treeInPieces(file, text string, size int, ps *Problems) (tree *node) {
 	g, before := grower{file: file, problems: ps, anchors: map[string]anchor{}, named: map[string]bool{}}, len(*ps)
 	text = strings.ReplaceAll(text, "\r\n", "\n") // QUIRK: goccy counts a comment that ends in CRLF as two lines
-	for _, p := range piecesOf(text, size) {
+	for p := range piecesOf(text, size) {
 		g.before = p.before
 		var next *node
 		if tree != nil { // only long files are worth it
@@ -80,7 +80,7 @@ func treeInPieces(file, text string, size int, ps *Problems) (tree *node) {
 			return nil
 		case tree == nil:
 			tree = next
-		case !tree.continueWith(next): // the lines only looked like such a list
+		case !tree.continueWith(next, p.depth): // the lines only looked like entries
 			*ps = (*ps)[:before]
 			return treeInPieces(file, text, len(text), ps)
 		}
@@ -91,16 +91,7 @@ func treeInPieces(file, text string, size int, ps *Problems) (tree *node) {
 // parse returns the tree of one piece, or nil if it reported a syntax error.
 func (g *grower) parse(text string) *node {
 	var found Problems // with the lines of the piece
-	var parsed *ast.File
-	if !unreadable(g.file, text, &found) {
-		text, g.stars = withoutStars(g.file, text, g.named, &found)
-		g.lines = strings.Split(text, "\n")
-		var err error
-		if parsed, err = parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey()); err != nil {
-			syntaxProblem(g.file, g.lines, err, &found)
-			parsed = nil
-		}
-	}
+	parsed := g.syntaxOf(text, &found)
 	for _, p := range found {
 		p.At.Line += g.before
 		*g.problems = append(*g.problems, p)
@@ -123,6 +114,27 @@ func (g *grower) parse(text string) *node {
 		g.problems.errorf(g.at(bodies[1].GetToken()), "a second document; write everything into the first")
 		return nil
 	}
+}
+
+// syntaxOf returns goccy's tree of one piece, or nil if it reported a syntax error.
+func (g *grower) syntaxOf(text string, ps *Problems) *ast.File {
+	tokens, ok := tokenize(g.file, text, ps)
+	if !ok || unreadable(g.file, text, tokens, ps) {
+		return nil
+	}
+	text, g.stars = withoutStars(g.file, text, tokens, g.named, ps)
+	if len(g.stars) > 0 {
+		if tokens, ok = tokenize(g.file, text, ps); !ok {
+			return nil
+		}
+	}
+	g.lines = strings.Split(text, "\n")
+	parsed, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
+	if err != nil {
+		syntaxProblem(g.file, g.lines, err, ps)
+		return nil
+	}
+	return parsed
 }
 
 // A grower converts goccy's syntax tree into nodes.

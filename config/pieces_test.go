@@ -1,0 +1,185 @@
+package config
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// checkPieces compares the tree of a valid text with the one that the smallest pieces give. It returns how many there are.
+func checkPieces(t *testing.T, text string) (count int) {
+	t.Helper()
+	var whole, parts Problems
+	want := treeInPieces("f", text, len(text)+1, &whole)
+	got := treeInPieces("f", text, 1, &parts)
+	if len(whole) > 0 {
+		if len(parts) == 0 {
+			t.Errorf("the pieces hide %v in %q", whole, text)
+		}
+		return 0
+	}
+	if len(parts) > 0 || !reflect.DeepEqual(withoutEmptyPlaces(got), withoutEmptyPlaces(want)) {
+		t.Errorf("%q\n got %s %v\nwant %s", text, describe(got), parts, describe(want))
+	}
+	for range piecesOf(text, 1) {
+		count++
+	}
+	return count
+}
+
+// withoutEmptyPlaces removes the columns of missing values. goccy gives the last one of a text another.
+func withoutEmptyPlaces(n *node) *node {
+	if n.kind == nothing {
+		n.at.Column = 0
+	}
+	for _, item := range n.items {
+		withoutEmptyPlaces(item)
+	}
+	for _, p := range n.pairs {
+		withoutEmptyPlaces(p.value)
+	}
+	return n
+}
+
+// emptyItem matches items without content. goccy takes the line after one for its content, unless the text ends there.
+var emptyItem = regexp.MustCompile(`(?m)(- *|\|)( #.*)?$`)
+
+func TestRandomTextsGiveTheSameTreeInPieces(t *testing.T) {
+	const rounds = 600
+	random, divided := rand.New(rand.NewPCG(5, 6)), 0
+	for range rounds {
+		w := &yamlWriter{Rand: random}
+		w.WriteString("first: &mx anchored\n")
+		w.block("", false, 0)
+		if !emptyItem.MatchString(w.String()) && checkPieces(t, w.String()) > 3 {
+			divided++
+		}
+	}
+	if divided < rounds/4 {
+		t.Errorf("only %d of %d texts were divided", divided, rounds)
+	}
+}
+
+// The number is that of the pieces.
+var textsWithTraps = map[string]int{
+	"a:\n  b: |\n    c: d\n    e: f\n  g: h\n":                 2,
+	"a:\n- >\n  c: d\n  e: f\n- g\n":                           2,
+	"a: \"one\n  c: d\n  e: f\"\nb: c\n":                       2,
+	"a: {\nb: c, # d\ne: f\n}\n":                               1,
+	"a:\n  {\n  \"b\": \"c\",\n  \"d\": \"e\"\n  }\nf: g\n":    2,
+	"a:\n  - b: [\n\"c\",\n]\n  - d: e\nf: g\nh: i\n":          2,
+	"{\n\"a\": 1,\n\"b\": 2\n}\n":                              1,
+	"a: &x\n  b: c\n  d: e\nf: *x\n":                           2,
+	"a:\n- &x\n  b: c\n  d: e\n- *x\n":                         2,
+	"---\n# a: b\nc:\td\n'e: f':\n  g: h\n  i: j\n":            2,
+	"a:\n  -\n    b: c\n    d: e\n  -   f: g\n      h: i\n":    4,
+	"a:\n- - b\n  - c\n- - d\n":                                3,
+	"a:\n  \"b\": Dear all,\n  \"c\": d\n  \"e\": f\n  ä: ö\n": 3,
+	"  a: # b: c\n    d: e\n\n # f\n    g: h\n  i: j\n...\n":   3,
+	"a: b\n---\nc: d\ne: f\n":                                  0,
+	"a: &x\n  b: c\n  d: *x\n":                                 0,
+	"a:\n  b: c\n  - d\n":                                      0,
+	"a:\n    b: c\n  d: e\n  f: g\n":                           0,
+}
+
+func TestTrapsGiveTheSameTreeInPieces(t *testing.T) {
+	for text, want := range textsWithTraps {
+		if got := checkPieces(t, text); got != want {
+			t.Errorf("%q has %d pieces, want %d", text, got, want)
+		}
+	}
+}
+
+func FuzzPieces(f *testing.F) {
+	for text := range textsWithTraps {
+		f.Add(text, uint8(0))
+	}
+	f.Fuzz(func(t *testing.T, text string, size uint8) {
+		var joined strings.Builder
+		for p := range piecesOf(text, int(size)+1) {
+			lines := strings.SplitAfterN(p.text, "\n", p.depth+1)
+			if before := strings.Count(joined.String(), "\n"); p.before+p.depth != before {
+				t.Errorf("%+v follows %d lines", p, before)
+			}
+			joined.WriteString(lines[p.depth])
+		}
+		if joined.String() != text {
+			t.Errorf("the pieces make %q", joined.String())
+		}
+		var ps Problems
+		if treeInPieces("f", text, int(size)+1, &ps) == nil && len(ps) == 0 {
+			t.Error("neither a tree nor a problem")
+		}
+	})
+}
+
+// allocatedBy returns the octets that are allocated for the tree of a text.
+func allocatedBy(text string, ps *Problems) uint64 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	treeOf("f", []byte(text), ps)
+	runtime.ReadMemStats(&after)
+	return after.TotalAlloc - before.TotalAlloc
+}
+
+func TestLongMapsCostInProportion(t *testing.T) {
+	for head, entry := range map[string]string{
+		"aliases:\n": "  \"first.last%d@a.test\": \"someone@a.test\"\n",
+		"tenants:\n- name: a\n- name: b\n  mailboxes:\n":         "    'first.last%d@a.test':\n      soft: on\n",
+		"tenants:\n  - contact: Dear all,\n    aliases: # all\n": "      first.last%d@ä.test:\tsomeone@a.test\n",
+	} {
+		cost := func(n int) uint64 {
+			var text strings.Builder
+			for i := range n {
+				fmt.Fprintf(&text, entry, i)
+			}
+			var ps Problems
+			octets := allocatedBy(head+text.String(), &ps)
+			if len(ps) > 0 {
+				t.Fatal(ps)
+			}
+			return octets
+		}
+		if few, many := cost(1500), cost(15_000); many > 12*few {
+			t.Errorf("%q: %d octets, and %d for ten times the entries", head, few, many)
+		}
+	}
+}
+
+func TestDeepNestingIsRefused(t *testing.T) {
+	stairs := func(n int) string {
+		var text strings.Builder
+		for i := range n {
+			text.WriteString(strings.Repeat(" ", i) + "a:\n")
+		}
+		return text.String()
+	}
+	for name, nest := range map[string]func(int) string{
+		"brackets": func(n int) string { return strings.Repeat("[", n) + strings.Repeat("]", n) },
+		"braces":   func(n int) string { return strings.Repeat("{a: ", n) + "b" + strings.Repeat("}", n) },
+		"quotes":   func(n int) string { return strings.Repeat("[\"]\",\n", n) + strings.Repeat("]", n) },
+		"dashes":   func(n int) string { return strings.Repeat("- ", n) + "a" },
+		"mixed":    func(n int) string { return "a:\n- b: " + strings.Repeat("[", n-3) + strings.Repeat("]", n-3) },
+		"keys":     stairs,
+	} {
+		var ps Problems
+		if treeOf("f", []byte(nest(maxDepth)), &ps); len(ps) > 0 {
+			t.Errorf("%s at the limit: %v", name, ps)
+		}
+		if treeOf("f", []byte(nest(maxDepth+1)), &ps); len(ps) != 1 || !strings.Contains(ps[0].Text, "more than 64 deep") {
+			t.Errorf("%s beyond the limit: %v", name, ps)
+		}
+	}
+	var ps Problems
+	if octets := allocatedBy("a: b\nc: "+strings.Repeat("[", 4<<20), &ps); octets > 64<<20 || len(ps) != 1 || ps[0].At != (Position{"f", 2, 67}) {
+		t.Errorf("%d octets for %v", octets, ps)
+	}
+	ps = nil
+	if treeOf("f", []byte("a: '"+strings.Repeat("[", 3*pieceSize)+"'\nb: |\n  "+strings.Repeat("- ", 99)), &ps); len(ps) > 0 {
+		t.Errorf("in texts: %v", ps)
+	}
+}
