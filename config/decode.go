@@ -27,10 +27,14 @@ type decoder struct {
 
 	hidden    []hiddenValue
 	strayKeys Problems // about private keys in settings that are no secrets
+
+	redactor func() func(text, path string) string // returns that of dumpRedactor, which it makes once
 }
 
 func newDecoder() *decoder {
-	return &decoder{written: map[string]string{}, faulty: map[string]bool{}, read: readValueFile}
+	d := &decoder{written: map[string]string{}, faulty: map[string]bool{}, read: readValueFile}
+	d.redactor = sync.OnceValue(d.dumpRedactor)
+	return d
 }
 
 // A field is one setting of a struct in config.go.

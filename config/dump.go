@@ -1,8 +1,10 @@
 package config
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -12,12 +14,65 @@ import (
 // Dump returns the configuration as YAML: the settings that were written and, if all is true, the
 // defaults. Secrets are redacted. A value that was read from a file appears as ${file:PATH}.
 func (l *File) Dump(all bool) string {
-	// Times of digests that are not set are inherited, while an empty list turns digests off.
-	inherited := func(section reflect.Value, f field, _ string) bool {
-		digest, is := section.Interface().(Digest)
-		return is && f.key == "at" && digest.At == nil || f.key == foldersKey // their tenants and routes are in the dump
+	return l.dumper(all).keys(reflect.ValueOf(l.Config), "")
+}
+
+// DumpTenant is Dump for the tenant with an index, or with -1 for the top level. It leaves out longKeys.
+func (l *File) DumpTenant(index int) string {
+	v, path := l.tenantAt(index)
+	var long []string
+	for _, key := range longKeys {
+		long = append(long, join(path, key))
 	}
-	return printer{File: l, all: all, omit: inherited, without: l.dumpRedactor()}.keys(reflect.ValueOf(l.Config), "")
+	return l.dumper(false, long...).keys(v, path)
+}
+
+// DumpEntry is Dump for one entry of a tenant's map, whose key is "mailboxes" or "domain_settings".
+func (l *File) DumpEntry(index int, key, name string) string {
+	entries, path := l.mapAt(index, key)
+	entry := entries.MapIndex(reflect.ValueOf(name))
+	if !entry.IsValid() {
+		return ""
+	}
+	return l.dumper(false).keys(entry, fmt.Sprintf("%s[%s]", path, name))
+}
+
+// DumpAliases returns a tenant's aliases with the texts that they have in Dump.
+func (l *File) DumpAliases(index int) map[string]string {
+	aliases, path := l.mapAt(index, "aliases")
+	all := maps.Clone(aliases.Interface().(map[string]string))
+	for alias, mailbox := range all {
+		at := fmt.Sprintf("%s[%s]", path, alias)
+		all[alias] = cmp.Or(l.written[at], l.redactor()(mailbox, at))
+	}
+	return all
+}
+
+// tenantAt returns the section of the tenant with an index, or with -1 the top level, and its path.
+func (l *File) tenantAt(index int) (reflect.Value, string) {
+	if index < 0 {
+		return reflect.ValueOf(&l.Config).Elem(), ""
+	}
+	return reflect.ValueOf(&l.Tenants[index]).Elem(), itemPath("tenants", index)
+}
+
+// mapAt returns the map at a key of that section, and its path.
+func (l *File) mapAt(index int, key string) (reflect.Value, string) {
+	v, path := l.tenantAt(index)
+	f, _ := l.find(v.Type(), path, key)
+	return v.FieldByIndex(f.Index), join(path, key)
+}
+
+// dumper returns the printer of Dump, which also leaves out the settings at some paths.
+func (l *File) dumper(all bool, omitted ...string) printer {
+	omit := func(section reflect.Value, f field, path string) bool {
+		if f.key == "at" { // times of digests that are not set are inherited, while an empty list turns digests off
+			digest, is := section.Interface().(Digest)
+			return is && digest.At == nil
+		}
+		return f.key == foldersKey || slices.Contains(omitted, path) // the folders' tenants and routes are in the dump
+	}
+	return printer{File: l, all: all, omit: omit, without: l.redactor()}
 }
 
 type printer struct {

@@ -246,6 +246,7 @@ type exportCommand struct {
 }
 
 func (c *exportCommand) Run(a *app) error {
+	c.wait = daemon.WebWriteWait // there may be very many changes
 	return c.print(a, http.MethodGet, "/-/settings", url.Values{"tenant": {c.Tenant}})
 }
 

@@ -197,3 +197,50 @@ domain_settings:
 		t.Errorf("a dump of it: %v", found)
 	}
 }
+
+func TestExportCostsWhatItsChangesCost(t *testing.T) {
+	allocations := func(n int) float64 {
+		var tenants, aliases, mailboxes strings.Builder
+		for i := range n {
+			fmt.Fprintf(&tenants, "  - {name: t%d, domains: [d%[1]d.test], block: [old%[1]d.test]}\n", i)
+			fmt.Fprintf(&aliases, "      a%d@y.test: u%[1]d@y.test\n", i)
+			fmt.Fprintf(&mailboxes, "      u%d@y.test: {block: [pest%[1]d.test]}\n", i)
+		}
+		p := newTestProgram(t, goodConfig(t, "tenants:\n"+tenants.String()+
+			"  - name: large\n    domains: [y.test]\n    aliases:\n"+aliases.String()+"    mailboxes:\n"+mailboxes.String()))
+		for _, owner := range []string{"tenant:t7", "tenant:large", "u7@y.test"} {
+			if err := p.site.Book().Put(t.Context(), "it", settings.Change{Owner: owner, Kind: settings.Block, Name: "new.test", Value: "yes"}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return testing.AllocsPerRun(2, func() {
+			text, err := p.site.Export("", p.console.At)
+			if err != nil || strings.Count(text, "new.test") != 3 || !strings.Contains(text, "old7.test") || !strings.Contains(text, "pest7.test") {
+				t.Fatalf("%v\n%s", err, text)
+			}
+		})
+	}
+	if few, many := allocations(30), allocations(300); many > 2*few {
+		t.Errorf("%v allocations, and %v with ten times the tenants, aliases and mailboxes", few, many)
+	}
+}
+
+// Each domain gets its own copy of the pattern's keys, and an alias keeps the name of its file.
+func TestExportKeepsWhatTheFileHasWritten(t *testing.T) {
+	mailbox := filepath.Join(t.TempDir(), "mailbox")
+	writeFile(t, mailbox, "hidden@y.test")
+	p := newTestProgram(t, goodConfig(t, `aliases: {old@y.test: "${file:`+mailbox+`}"}
+domain_settings: {.sub.test: {rules: {headers.no_date: {score: 3}}}}
+`))
+	err := p.site.Book().Put(t.Context(), "it",
+		settings.Change{Owner: "y.test", Kind: settings.Alias, Name: "info@y.test", Value: "ann@y.test"},
+		settings.Change{Owner: "a.sub.test", Kind: settings.Key, Name: "rules.literal.gtube.score", Value: "2"},
+		settings.Change{Owner: "b.sub.test", Kind: settings.SubjectMark, Value: "b"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := p.site.Export("", p.console.At)
+	if err != nil || !strings.Contains(text, "${file:"+mailbox) || strings.Count(text, "headers.no_date") != 2 || strings.Count(text, "literal.gtube") != 1 {
+		t.Errorf("%v\n%s", err, text)
+	}
+}

@@ -41,9 +41,10 @@ func (s section) below(key string) section {
 type exporter struct {
 	*Site
 	at      func(owner string) console.Values
-	file    map[string]section       // what the file has, by tenant; "" is the top level
-	out     map[string]section       // the same for the result
-	aliases map[string]policy.Source // where the file has each alias
+	index   *tenantIndex
+	file    map[string]section       // see fileOf
+	out     map[string]section       // the result, by tenant; "" is the top level
+	aliases map[string]policy.Source // where the file has each alias; nil: not needed yet
 	remarks []string                 // about changes that the file cannot have
 }
 
@@ -81,12 +82,12 @@ type exportedLevel struct {
 	file, changed section // what the file has, and the keys that replace some of it
 }
 
-// list returns a copy of the list at a key, as it is so far.
+// list returns the list at a key, as it is so far. Whoever changes it has to put it into changed.
 func (l *exportedLevel) list(key string) []any {
-	all, changed := l.changed[key].([]any)
-	if !changed {
-		all, _ = l.file[key].([]any)
+	if all, changed := l.changed[key].([]any); changed {
+		return all
 	}
+	all, _ := l.file[key].([]any)
 	return append([]any{}, all...)
 }
 
@@ -94,10 +95,7 @@ func (l *exportedLevel) list(key string) []any {
 // keys in the configuration file. at is console.Console.At.
 func (s *Site) Export(tenant string, at func(owner string) console.Values) (string, error) {
 	s.Refresh()
-	e := &exporter{Site: s, at: at, out: map[string]section{}}
-	if err := e.readFile(); err != nil {
-		return "", err
-	}
+	e := &exporter{Site: s, at: at, index: s.tenantIndex(), file: map[string]section{}, out: map[string]section{}}
 	changed := map[string]map[string][]settings.Record{} // by owner and kind
 	for _, kind := range settings.Kinds() {
 		if !IsExported(kind) {
@@ -145,25 +143,29 @@ func (s *Site) moveJoined(changed map[string]map[string][]settings.Record) {
 	}
 }
 
-// readFile sets file and aliases.
-func (e *exporter) readFile() error {
-	conf, top := e.conf(), map[string]any{}
-	if err := yaml.Unmarshal([]byte(conf.Dump(false)), &top); err != nil {
-		return err
+// fileOf returns the keys that the file has for a tenant. Only those with changes are read.
+func (e *exporter) fileOf(tenant string) section {
+	if e.file[tenant] == nil {
+		e.file[tenant] = e.index.dumpTenant(tenant)
 	}
-	e.file, e.aliases = map[string]section{"": top}, map[string]policy.Source{}
-	tenants, _ := top["tenants"].([]any)
-	for i, t := range tenants {
-		e.file[conf.Tenants[i].Name], _ = t.(map[string]any)
-	}
-	for name, s := range e.file {
-		for key := range s.below("aliases") {
+	return e.file[tenant]
+}
+
+// locateAliases returns where the file has each alias.
+func (x *tenantIndex) locateAliases() map[string]policy.Source {
+	all := map[string]policy.Source{}
+	add := func(t *config.Tenant) {
+		for key := range t.Aliases {
 			if m, err := policy.ParseMailbox(key); err == nil {
-				e.aliases[string(m.AppendAddress(nil))] = policy.Source{Tenant: name, Key: key}
+				all[string(m.AppendAddress(nil))] = policy.Source{Tenant: t.Name, Key: key}
 			}
 		}
 	}
-	return nil
+	add(&x.top)
+	for i := range x.conf.Tenants {
+		add(&x.conf.Tenants[i])
+	}
+	return all
 }
 
 // sectionOf returns the section of a tenant, which it adds if there is none.
@@ -180,16 +182,13 @@ func (e *exporter) addOwner(l *exportedLevel, records map[string][]settings.Reco
 		e.addGroup(l, name, records)
 		return
 	}
-	key := "domain_settings"
-	if strings.Contains(l.owner, "@") {
-		key = "mailboxes"
-	}
+	key := mapKeyOf(l.owner)
 	_, at := e.FilePolicy().Own(l.owner)
 	isTenant := strings.HasPrefix(l.owner, policy.TenantOwner)
 	if isTenant {
-		l.file = sectionOf(e.file, l.tenant)
+		l.file = e.fileOf(l.tenant)
 	} else if at.Key != "" {
-		l.file = sectionOf(e.file, at.Tenant).below(key).below(at.Key)
+		l.file = e.index.dumpEntry(l.owner, at)
 	}
 	for _, kind := range slices.Sorted(maps.Keys(records)) {
 		exports[kind](e, l, records[kind])
@@ -274,15 +273,20 @@ func (e *exporter) addDigest(l *exportedLevel, _ []settings.Record) {
 
 // addAliases puts each alias where the file has it already, or else under the owner's tenant.
 func (e *exporter) addAliases(l *exportedLevel, records []settings.Record) {
+	if e.aliases == nil {
+		e.aliases = e.index.locateAliases()
+	}
 	for _, r := range records {
 		at, written := e.aliases[r.Name]
 		if !written {
 			at = policy.Source{Tenant: l.tenant, Key: r.Name}
 			e.aliases[r.Name] = at
 		}
-		aliases := sectionOf(e.file, at.Tenant).below("aliases")
-		aliases[at.Key] = config.Literal(r.Value) // keys are always text
-		sectionOf(e.out, at.Tenant)["aliases"] = map[string]any(aliases)
+		out := sectionOf(e.out, at.Tenant)
+		if out["aliases"] == nil {
+			out["aliases"] = e.index.dumpAliases(at.Tenant)
+		}
+		out.below("aliases")[at.Key] = config.Literal(r.Value) // keys are always text
 	}
 }
 
@@ -322,7 +326,7 @@ func (e *exporter) addDomain(l *exportedLevel, records []settings.Record) {
 	if !slices.Contains(e.remarks, remark) {
 		e.remarks = append(e.remarks, remark)
 	}
-	tenant := exportedLevel{file: sectionOf(e.file, l.tenant), changed: sectionOf(e.out, l.tenant)}
+	tenant := exportedLevel{file: e.fileOf(l.tenant), changed: sectionOf(e.out, l.tenant)}
 	tenant.changed["domains"] = append(tenant.list("domains"), l.owner)
 }
 

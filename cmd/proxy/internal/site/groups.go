@@ -56,7 +56,7 @@ func checkGroupFilters(value []byte) error {
 
 // addGroup is addOwner for a group. The result has the tenant's whole list, as it replaces that of the file.
 func (e *exporter) addGroup(l *exportedLevel, name string, records map[string][]settings.Record) {
-	tenant := exportedLevel{file: sectionOf(e.file, l.tenant), changed: e.out[l.tenant]}
+	tenant := exportedLevel{file: e.fileOf(l.tenant), changed: e.out[l.tenant]}
 	groups := tenant.list("groups")
 	l.file = findGroup(groups, name)
 	if l.file == nil {

@@ -1,9 +1,9 @@
 package site
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -20,16 +20,14 @@ func (s *Site) WrittenKeys(owner string) map[string]any {
 		return keys
 	}
 	_, at := s.written(owner)
-	keys := s.tenantIndex().dump(at.Tenant)
+	index := s.tenantIndex()
 	switch {
 	case group.IsOwner(owner):
-		return findGroup(keys["groups"], at.Key)
-	case strings.HasPrefix(owner, policy.TenantOwner):
-	case strings.Contains(owner, "@"):
-		return keys.below("mailboxes").below(at.Key)
-	default:
-		return keys.below("domain_settings").below(at.Key)
+		return findGroup(index.dumpTenant(at.Tenant)["groups"], at.Key)
+	case !strings.HasPrefix(owner, policy.TenantOwner):
+		return index.dumpEntry(owner, at)
 	}
+	keys := index.dumpTenant(at.Tenant)
 	if t := s.section(at.Tenant); t != nil { // with the rights that it inherits
 		keys["may"] = section{"users": t.May.Users, "admins": t.May.Admins}
 	}
@@ -39,21 +37,53 @@ func (s *Site) WrittenKeys(owner string) map[string]any {
 	return keys
 }
 
-// lastTenant matches the keys of the last tenant in a dump.
-var lastTenant = regexp.MustCompile(`(?m)^tenants:\n(?:  .*\n)*  - (.*\n(?:    .*\n)*)`)
-
-// dump returns what the file has for a tenant, or for "" its top level. It parses no other tenant, as the parser
-// needs a hundred times the memory of its input.
-func (x *tenantIndex) dump(tenant string) section {
-	file, keys, text := *x.conf.File, section{}, "{}"
-	file.Routes, file.Tenants = nil, nil
-	if i, ok := x.byName[tenant]; ok {
-		file.Tenants = append(make([]config.Tenant, i), x.conf.Tenants[i]) // its index says which keys were written
-		text = "    " + lastTenant.FindStringSubmatch(file.Dump(false))[1]
-	} else if tenant == "" {
-		text = file.Dump(false)
+// find returns the index of a tenant in the file, or -1 for "", the top level.
+func (x *tenantIndex) find(tenant string) (index int, ok bool) {
+	if tenant == "" {
+		return -1, true
 	}
-	_ = yaml.Unmarshal([]byte(text), &keys) // a dump is YAML
+	index, ok = x.byName[tenant]
+	return index, ok
+}
+
+// dumpTenant returns the keys that the file has for a tenant, without its aliases, mailboxes and domain_settings.
+func (x *tenantIndex) dumpTenant(tenant string) section {
+	if index, ok := x.find(tenant); ok {
+		return parseDump(x.conf.DumpTenant(index))
+	}
+	return section{}
+}
+
+// dumpEntry returns the keys of a mailbox or a domain, which the file has at some place.
+func (x *tenantIndex) dumpEntry(owner string, at policy.Source) section {
+	if index, ok := x.find(at.Tenant); ok {
+		return parseDump(x.conf.DumpEntry(index, mapKeyOf(owner), at.Key))
+	}
+	return section{}
+}
+
+// dumpAliases returns the aliases that the file has for a tenant.
+func (x *tenantIndex) dumpAliases(tenant string) map[string]any {
+	all := map[string]any{}
+	if index, ok := x.find(tenant); ok {
+		for alias, mailbox := range x.conf.DumpAliases(index) {
+			all[alias] = mailbox
+		}
+	}
+	return all
+}
+
+// mapKeyOf returns the key of the map in which the file has the settings of a mailbox or a domain.
+func mapKeyOf(owner string) string {
+	if strings.Contains(owner, "@") {
+		return "mailboxes"
+	}
+	return "domain_settings"
+}
+
+func parseDump(text string) section {
+	keys := section{}
+	_ = yaml.Unmarshal([]byte(cmp.Or(text, "{}")), &keys) // a dump is YAML
 	return keys
 }
 
