@@ -35,9 +35,9 @@ const adminBody = 64 << 20
 var errNoAdmin = errors.New("the configuration has no admin address")
 
 // address returns the admin address from the flag, the file, the environment or the default.
-func (f adminFlags) address(a *app) (string, error) {
-	if f.Admin != "" {
-		return f.Admin, nil
+func (f adminFlags) address(a *app) (address string, err error) {
+	if address = cmp.Or(f.Admin, a.adminAddress); address != "" {
+		return address, nil
 	}
 	// Other settings may be wrong: the process runs with older ones.
 	src := config.Source{File: f.Config, Stdin: a.stdin, Environ: a.environ}
@@ -49,7 +49,8 @@ func (f adminFlags) address(a *app) (string, error) {
 	if errs, _ := found.Split(); len(errs) > 0 && (l.Hash == "" && f.Config != "" || l.Faulty("admin.address")) {
 		return "", fmt.Errorf("the admin address is not known; give it with --admin, or correct this:\n%w", errs)
 	}
-	return adminAddressOf(l)
+	a.adminAddress, err = adminAddressOf(l)
+	return a.adminAddress, err
 }
 
 // adminAddressOf returns where this host reaches the process that runs with a configuration.

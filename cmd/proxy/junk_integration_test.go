@@ -114,7 +114,7 @@ func (s *waveSite) paste(line string) string {
 	var out strings.Builder
 	parsed, err := newParser().Parse(append(strings.Fields(line)[1:], "--admin", s.admin))
 	if err == nil {
-		err = parsed.Run(&app{s.t.Context(), nil, &out, &out, s.dovecot.Environ})
+		err = parsed.Run(&app{ctx: s.t.Context(), stdout: &out, stderr: &out, environ: s.dovecot.Environ})
 	}
 	if err != nil {
 		s.t.Fatalf("%s: %v\n%s", line, err, &out)

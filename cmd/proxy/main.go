@@ -101,6 +101,8 @@ type app struct {
 	stdin          io.Reader
 	stdout, stderr io.Writer
 	environ        []string
+
+	adminAddress string // from the configuration, which is read for it only once; "": not yet
 }
 
 // newParser returns a parser of the command line. It panics at a mistake in commands.
@@ -125,7 +127,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		fmt.Fprintf(stderr, "sluice: %v\n\"sluice --help\" lists the commands, \"sluice COMMAND --help\" what one takes.\n", secrets.Redact(err.Error()))
 		return exitUsage
 	}
-	err = command.Run(&app{ctx, stdin, stdout, stderr, os.Environ()})
+	err = command.Run(&app{ctx: ctx, stdin: stdin, stdout: stdout, stderr: stderr, environ: os.Environ()})
 	if code, ok := errors.AsType[exitCode](err); ok {
 		return int(code)
 	}

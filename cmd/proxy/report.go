@@ -9,6 +9,7 @@ import (
 	"net/url"
 
 	"sluice/cmd/proxy/internal/daemon"
+	"sluice/cmd/proxy/internal/scan"
 )
 
 type reportCommand struct {
@@ -27,19 +28,36 @@ func (*reportCommand) Help() string {
 }
 
 func (c *reportCommand) Run(a *app) error {
+	limit, err := c.askLimit(a)
+	if err != nil {
+		return err
+	}
 	var failed []error
-	r := a.newMailReader("", maxReport)
+	r := a.newMailReader("", limit)
 	r.Good = c.As == "ham"
-	err := r.ReadEach(c.Files, func(name string, content []byte) {
+	err = r.ReadEach(c.Files, func(name string, content []byte) {
 		if err := c.report(a, name, content); err != nil {
 			failed = append(failed, fmt.Errorf("%s: %w", name, err))
 		}
 	})
-	return errors.Join(append(failed, err)...)
+	return errors.Join(append(failed, scan.ExplainLimit(err))...)
 }
 
-// maxReport is the largest message that the command sends: 1 GiB. The running process has its own limit.
-const maxReport = 1 << 30
+// askLimit returns limits.max_message of the running process, whose settings may differ from the file.
+func (c *reportCommand) askLimit(a *app) (int, error) {
+	body, err := c.ask(a, http.MethodGet, "/limits", nil, nil)
+	if _, refused := errors.AsType[refusal](err); refused {
+		return 1 << 30, nil // 0.12.0 does not tell, and refuses what is too large for it
+	}
+	if err != nil {
+		return 0, err
+	}
+	var limits daemon.Limits
+	if err := json.Unmarshal([]byte(body), &limits); err != nil {
+		return 0, fmt.Errorf("read the answer: %w", err)
+	}
+	return limits.MaxMessage, nil
+}
 
 // report reports one message and prints the result.
 func (c *reportCommand) report(a *app, name string, content []byte) error {

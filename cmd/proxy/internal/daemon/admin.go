@@ -71,6 +71,7 @@ func (p *Proxy) adminHandler() http.Handler {
 	mux.HandleFunc("GET /livez", p.serveLive)
 	mux.HandleFunc("GET /readyz", p.serveReady)
 	mux.HandleFunc("GET /metrics", p.serveMetrics)
+	mux.HandleFunc("GET /limits", p.reports.serveLimits)
 	mux.Handle("POST /-/reports", gate.forReporters(oneByOne(p.reports.serveReport)))
 	if c := p.reports.campaigns; c != nil && c.public != nil {
 		mux.HandleFunc("GET /feed", p.reports.serveFeed)

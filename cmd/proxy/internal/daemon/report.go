@@ -106,6 +106,16 @@ func oneByOne(h http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
+// Limits is the answer to GET /limits.
+type Limits struct {
+	MaxMessage int `json:"max_message"` // in octets
+}
+
+// serveLimits tells how large a report may be. That is no secret, as SMTP announces such a limit too.
+func (rp *reporting) serveLimits(w http.ResponseWriter, _ *http.Request) {
+	answerJSON(w, Limits{MaxMessage: int(rp.site.Config().Limits.MaxMessage)})
+}
+
 // serveReport takes a report: a message, with as=spam or as=ham. undo=true takes it back.
 // by=ADDRESS is the user who reports; without it the report is an operator's. gentle=true is
 // reported.Submission.Gentle.
