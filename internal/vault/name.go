@@ -23,10 +23,12 @@ const (
 	pieceDir   = "piece/"
 	dayLayout  = "20060102"
 	timeLayout = "20060102T150405"
+	rankLayout = dayLayout + "_150405" // with which a rank begins
 
 	keyIDSize = 4  // hexadecimal digits with which TENANT begins
 	hashSize  = 16 // hexadecimal digits of TENANT and of BOX
 	idSize    = 24 // hexadecimal digits of ID
+	microSize = 5  // those with which it begins: see newMessageID
 
 	// beyond sorts after all that can follow in a name.
 	beyond = "~"
