@@ -31,6 +31,8 @@ type Query struct {
 	Asked  bool   // only messages that somebody asks for
 	Limit  int    // 0: 50
 	After  string // where the previous page ended; "": begin with the newest
+	// ID is a Held.ID, or the id of an attempt in the history, in any case. All its rows come on one page.
+	ID string
 	// MinScore and MaxScore bound Held.Score; both count. Nil: no bound.
 	MinScore, MaxScore *float64
 	// Subject is the search as it was typed or pasted. A message with this subject matches in place of Text, and of the
@@ -49,6 +51,7 @@ type Query struct {
 
 	subject   *mailquery.Subject // nil: none
 	messageID string             // that Subject may be; only the vault knows those of its mail
+	ended     time.Time          // when the transaction Mail did, if its entries are of that time
 }
 
 const (
@@ -90,9 +93,12 @@ type Page struct {
 func (d *Desk) ListPage(ctx context.Context, q Query) (p Page, err error) {
 	q.subject = mailquery.ReadSubject(q.Subject)
 	q.messageID, _ = fieldtext.ReadMessageID(q.Subject)
-	if d.Vault != nil {
+	switch {
+	case q.ID != "":
+		p, err = d.listByID(ctx, q)
+	case d.Vault != nil:
 		p, err = d.listWithVault(ctx, q)
-	} else {
+	default:
 		p, err = d.listTracked(ctx, q)
 	}
 	p.Held = d.followAll(ctx, p.Held)
@@ -173,7 +179,7 @@ func (p position) compare(q position) int {
 }
 
 func (q *Query) wants(h *Held) bool {
-	if q.Asked && h.State != Asked {
+	if q.Asked && h.State != Asked || q.ID != "" && h.ID != q.ID {
 		return false
 	}
 	if h.Time.Before(q.Since) || !q.Until.IsZero() && !h.Time.Before(q.Until) {
@@ -290,11 +296,7 @@ func (d *Desk) look(ctx context.Context, s search) (l look, err error) {
 		if err != nil {
 			return look{}, fmt.Errorf("search held mail: %w", err)
 		}
-		for _, p := range found.Pods {
-			if !p.OK && !slices.Contains(l.silent, p.Name) {
-				l.silent = append(l.silent, p.Name)
-			}
-		}
+		l.silent = addSilent(l.silent, found.Pods)
 		for i := range found.Mail {
 			for j := range found.Mail[i].To {
 				rows.add(&found.Mail[i], j)
@@ -324,6 +326,16 @@ func (d *Desk) look(ctx context.Context, s search) (l look, err error) {
 	}
 	slices.SortFunc(l.held, func(a, b Held) int { return a.position().compare(b.position()) })
 	return l, nil
+}
+
+// addSilent adds the pods and stores that did not answer, each once.
+func addSilent(silent []string, pods []tracking.Pod) []string {
+	for _, p := range pods {
+		if !p.OK && !slices.Contains(silent, p.Name) {
+			silent = append(silent, p.Name)
+		}
+	}
+	return silent
 }
 
 // rows makes one Held of all attempts of a message for a mailbox.

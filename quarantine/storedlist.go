@@ -81,7 +81,10 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 	if next == vaultDone {
 		return Page{}, nil
 	}
-	ask := vault.Query{Shelf: vault.Shelf(q.Shelf), Since: q.Since, Until: q.Until, Next: next, Limit: size}
+	ask := vault.Query{Shelf: vault.Shelf(q.Shelf), Since: q.Since, Until: q.Until, Next: next, Limit: size, ID: q.ID}
+	if !q.ended.IsZero() {
+		ask.Tracking, ask.Until = q.Mail, q.ended
+	}
 	mailbox := d.onlyMailbox(&q)
 	ask.Scope = d.scopeOfOwners(q.Owners)
 	if mailbox != "" {
@@ -120,7 +123,7 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 		return Page{}, fmt.Errorf("list the vault: %w", err)
 	}
 	p := Page{Next: found.Next, Sealed: found.OtherKey, Unreadable: found.KeyMissing + found.Damaged}
-	p.Incomplete = p.Unreadable > 0
+	p.Incomplete = p.Unreadable > 0 || found.Unsure
 	for _, e := range found.Entries {
 		if h, _ := d.stored(e); q.admits(&h) && d.isListed(&h) {
 			p.Held = append(p.Held, h)

@@ -54,15 +54,18 @@ func (l *heldList) gap() string {
 
 // held returns the message with this id, once for each mailbox that it is held for.
 func (f *heldFlags) held(a *app, id string) ([]quarantine.Held, error) {
-	found, err := f.find(a, id)
+	traced, noMessageID := copies.ParseMessageIDs([]string{id})
+	if noMessageID == nil {
+		id = traced[0]
+	}
+	found, err := f.find(a, id, func(h quarantine.Held) bool { return h.ID == id || slices.Contains(traced, h.Mail) })
 	all := found.Held
-	_, noMessageID := copies.ParseMessageIDs([]string{id})
 	switch {
 	case err != nil:
-	case len(all) == 0 && noMessageID == nil:
-		err = errors.New(`that id is from the log or the message history. The quarantine has other ids, which "sluice quarantine list" prints`)
 	case len(all) == 0 && found.Incomplete:
 		err = errors.New("the message was not found, but may be quarantined all the same: " + found.gap())
+	case len(all) == 0 && noMessageID == nil: // the history may have lost it
+		err = errors.New(`no quarantined message was found by that id. If "sluice quarantine list" has the message, use the id that it prints`)
 	case len(all) == 0:
 		err = errors.New("no such message is quarantined")
 	case found.Incomplete:
@@ -71,15 +74,18 @@ func (f *heldFlags) held(a *app, id string) ([]quarantine.Held, error) {
 	return all, err
 }
 
-// find goes through the pages of held mail. It returns the rows with this id, and why some may be missing.
-func (f *heldFlags) find(a *app, id string) (found heldList, err error) {
-	for query := f.values(); ; {
+// find returns the rows that have this id, and why some may be missing. A running 0.12.0 ignores the id, and lists all
+// mail page by page.
+func (f *heldFlags) find(a *app, id string, hasID func(quarantine.Held) bool) (found heldList, err error) {
+	query := f.values()
+	query.Set("id", id)
+	for {
 		var page heldList
 		if _, err := f.api(a, http.MethodGet, "/quarantine", query, nil, &page); err != nil {
 			return heldList{}, err
 		}
-		rows := slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return h.ID != id })
-		if len(rows) > 0 && rows[0].Where == quarantine.InVault { // there each mailbox has another id
+		rows := slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !hasID(h) })
+		if len(rows) > 0 && rows[0].ID == id && rows[0].Where == quarantine.InVault { // there each mailbox has another id
 			return heldList{Held: rows}, nil
 		}
 		found.Held = append(found.Held, rows...)
@@ -120,7 +126,7 @@ func (c *heldListCommand) Run(a *app) error {
 }
 
 type heldShowCommand struct {
-	ID string `arg:"" help:"The id of the message, as \"sluice quarantine list\" prints it."`
+	ID string `arg:"" help:"The id of the message, as \"sluice quarantine list\" or \"sluice trace\" prints it."`
 	heldFlags
 }
 
@@ -149,7 +155,7 @@ func (c *heldShowCommand) Run(a *app) error {
 }
 
 type heldReleaseCommand struct {
-	ID           string `arg:"" help:"The id of the message, as \"sluice quarantine list\" prints it."`
+	ID           string `arg:"" help:"The id of the message, as \"sluice quarantine list\" or \"sluice trace\" prints it."`
 	Allow        bool   `help:"Also allow this sender from now on."`
 	DespiteVirus bool   `help:"Release it even if the quarantine shows a virus that was found after it arrived."`
 	heldFlags
@@ -160,7 +166,7 @@ func (c *heldReleaseCommand) Run(a *app) error {
 }
 
 type heldDeleteCommand struct {
-	ID    string `arg:"" help:"The id of the message, as \"sluice quarantine list\" prints it."`
+	ID    string `arg:"" help:"The id of the message, as \"sluice quarantine list\" or \"sluice trace\" prints it."`
 	Block bool   `help:"Also block this sender from now on."`
 	heldFlags
 }
@@ -186,7 +192,7 @@ func (f *heldFlags) decide(a *app, id, act string, in heldDecision) error {
 	for _, h := range all {
 		in.Rcpt = h.Rcpt
 		var said quarantine.Answer
-		body, err := f.api(a, http.MethodPost, "/quarantine/"+url.PathEscape(id)+"/"+act, nil, in, &said)
+		body, err := f.api(a, http.MethodPost, "/quarantine/"+url.PathEscape(h.ID)+"/"+act, nil, in, &said)
 		if err != nil {
 			return fmt.Errorf("%s: %w", h.Rcpt, err)
 		}

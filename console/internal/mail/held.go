@@ -46,10 +46,13 @@ func (c *Pages) queryOf(q *web.Call, s *heldmail.Shelf) (query quarantine.Query,
 		Text: mailquery.TrimQuestion(fields.Get("q")), Rcpt: strings.TrimSpace(fields.Get("rcpt")), From: fields.Get("from"),
 		Asked: fields.Get("asked") != "", After: fields.Get("next"), Shelf: string(s.Kind), Mail: fields.Get("mail"),
 	}
+	if s == heldmail.HeldShelf {
+		query.ID = strings.TrimSpace(fields.Get("id"))
+	}
 	if query.Rcpt == "" && web.IsMailbox(q.Scope) {
 		query.Rcpt = q.Scope
 	}
-	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail) > maxSearch {
+	if len(query.Text)+len(query.From)+len(query.Rcpt)+len(query.Mail)+len(query.ID) > maxSearch {
 		return query, "", errLongSearch
 	}
 	scores, text, err := readSearch(url.Values{"q": {query.Text}, "min_score": fields["min_score"], "max_score": fields["max_score"]}, c.setup.Now())
