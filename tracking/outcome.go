@@ -148,6 +148,15 @@ func (o *Outcome) Ending() Ending { return endingOf(o.Verdict, o.Tagged) }
 // EndingOf returns the ending of a message for which policy chose an action.
 func EndingOf(a policy.Action) Ending { return endingOf(a.Verdict(), a == policy.Tag) }
 
+// DescribeVerdict returns a verdict of the log as commands print it. A message that was refused for some recipients
+// can have a tag for others, which is no part of that verdict.
+func DescribeVerdict(verdict string, tagged bool) string {
+	if tagged && (verdict == "delivered" || verdict == "spooled") {
+		return verdict + " with a tag"
+	}
+	return verdict
+}
+
 func endingOf(verdict string, tagged bool) Ending {
 	e := cmp.Or(endings[verdict], Waiting)
 	if e == Delivered && tagged {

@@ -39,6 +39,9 @@ type Message struct {
 	Peer    netip.Addr  `json:"peer"`
 	Held    bool        `json:"held"` // a person can release it
 
+	// Tagged means that at least one recipient has got it with the marks of tagged mail.
+	Tagged bool `json:"tagged,omitempty"`
+
 	// Arrival is the id in its Received field, if the vault has delivered it under another.
 	Arrival string `json:"arrival,omitempty"`
 
@@ -73,6 +76,7 @@ type recipient struct {
 	Code    int    `json:"code"`
 	Verdict string `json:"verdict,omitempty"`
 	Rule    string `json:"rule,omitempty"`
+	Tagged  bool   `json:"tagged,omitempty"`
 	Reply   string `json:"reply,omitempty"` // only of outgoing mail, as is TLS
 	TLS     string `json:"tls,omitempty"`
 
@@ -82,7 +86,7 @@ type recipient struct {
 func MessageOf(o *tracking.Outcome) Message {
 	m := Message{
 		ID: o.ID, Time: o.Time, Tenant: o.Tenant, From: web.Plain(tracking.QuoteAddress(o.From)), Author: web.Plain(tracking.QuoteAddress(o.Author)),
-		Verdict: o.Verdict, Rule: o.Rule, Subject: web.Plain(o.Subject),
+		Verdict: o.Verdict, Tagged: o.Tagged, Rule: o.Rule, Subject: web.Plain(o.Subject),
 		Reason: strings.TrimSuffix(tracking.Sentence(because(o)), "."), Score: o.Score, Size: o.Size, Peer: o.Peer, Held: o.Ending() == tracking.Held, Ending: o.Ending(),
 		To: make([]recipient, len(o.To)), outcome: o, released: isReleased(o), MailingList: web.Plain(o.List),
 	}
@@ -93,7 +97,8 @@ func MessageOf(o *tracking.Outcome) Message {
 		}
 	}
 	for i, to := range o.To {
-		m.To[i] = recipient{Address: web.Plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule, part: parts[to.Address]}
+		part := parts[to.Address]
+		m.To[i] = recipient{Address: web.Plain(tracking.QuoteAddress(to.Address)), Code: to.Code, Verdict: to.Verdict, Rule: to.Rule, Tagged: part.Tagged, part: part}
 	}
 	m.Name = web.Plain(o.HeaderFrom)
 	if o.Hold != "" {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/stream/wire"
+	"sluice/tracking"
 )
 
 // maxText is the most characters that are printed of one text: 300, more than the longest address.
@@ -33,7 +34,7 @@ func (l *List) Print(w io.Writer) error {
 			tick, doubt = "[ ]", "  Not ticked: "+Plain(m.Copy.Doubt)
 		}
 		same := cmp.Or(Plain(strings.Join(m.Copy.Same, ",")), "-")
-		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\t%s -> %s%s\n", tick, formatTime(m.Time), m.ID, Plain(m.Verdict), same, m.Sender(), strings.Join(to, ", "), doubt)
+		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\t%s -> %s%s\n", tick, formatTime(m.Time), m.ID, Plain(tracking.DescribeVerdict(m.Verdict, m.Tagged)), same, m.Sender(), strings.Join(to, ", "), doubt)
 	}
 	return out.Flush()
 }

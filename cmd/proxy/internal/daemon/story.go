@@ -102,7 +102,7 @@ func tellMessage(a remedy.Adviser, o *tracking.Outcome) MessageStory {
 			s.Notes = append(s.Notes, one)
 		}
 	}
-	note(strings.TrimSuffix("Verdict: "+o.Verdict+", rule "+o.Rule, ", rule "), "")
+	note("Verdict: "+describeVerdict(o), "")
 	for _, part := range o.Split() {
 		text := language.Staff.Text(account.Forecast(part))
 		if part != o {
@@ -134,9 +134,9 @@ func describePart(part *tracking.Outcome) string {
 	for _, to := range part.To {
 		whom = append(whom, tracking.QuoteAddress(to.Address))
 	}
-	text := "For " + strings.Join(whom, ", ") + ": " + part.Verdict
-	if part.Tagged {
-		text += " with a tag"
-	}
-	return strings.TrimSuffix(text+", rule "+part.Rule, ", rule ")
+	return "For " + strings.Join(whom, ", ") + ": " + describeVerdict(part)
+}
+
+func describeVerdict(o *tracking.Outcome) string {
+	return strings.TrimSuffix(tracking.DescribeVerdict(o.Verdict, o.Tagged)+", rule "+o.Rule, ", rule ")
 }
