@@ -2,6 +2,7 @@ package config
 
 import (
 	"iter"
+	"regexp"
 	"strings"
 )
 
@@ -22,7 +23,7 @@ type piece struct {
 // piecesOf divides a file between the entries of its long maps and lists, at any depth. size is the least size of a piece.
 func piecesOf(text string, size int) iter.Seq[piece] {
 	return func(yield func(piece) bool) {
-		var o outline
+		o := outline{aliased: findAliased(text)}
 		var next piece
 		start, offset, number := 0, 0, 0
 		for line := range strings.Lines(text) {
@@ -42,10 +43,23 @@ func piecesOf(text string, size int) iter.Seq[piece] {
 	}
 }
 
+// aliasName matches what may be an alias, and its name.
+var aliasName = regexp.MustCompile(`\*([^\s,\]}]+)`)
+
+// findAliased returns the names of all anchors that a text may refer to.
+func findAliased(text string) map[string]bool {
+	names := map[string]bool{}
+	for _, match := range aliasName.FindAllStringSubmatch(text, -1) {
+		names[match[1]] = true
+	}
+	return names
+}
+
 // An outline follows the indentation of a file. It reads no values, and leaves all mistakes to the parser.
 type outline struct {
-	open      []block // those around the last line, the outermost first
-	continues bool    // the last line ended as one between brackets does, where indentation means nothing
+	aliased   map[string]bool // the value of such an anchor has to be whole when an alias takes it
+	open      []block         // those around the last line, the outermost first
+	continues bool            // the last line may have ended between brackets, where indentation means nothing
 }
 
 // A block is a map or a list without brackets, as far as it has been read.
@@ -53,7 +67,7 @@ type block struct {
 	column int
 	begin  int    // its offset in the file
 	lead   string // "-" or the key with its colon, of the last entry; "" if that line has neither
-	isLeaf bool   // that entry has a value or an anchor, so what stands below it has to stay together
+	isLeaf bool   // what stands below that entry has to stay together
 }
 
 // add reads the line at an offset. isEntry is true if the line begins a further entry of a block. That block began at
@@ -61,16 +75,15 @@ type block struct {
 func (o *outline) add(line string, offset int) (around []block, begin int, isEntry bool) {
 	content := strings.TrimLeft(line, " ")
 	column := len(line) - len(content)
-	content, _, _ = strings.Cut(content, " #")
 	content = strings.TrimRight(content, " \t\r\n")
 	if content == "" || content[0] == '#' {
 		return nil, 0, false
 	}
 	lead, rest := cutLead(content)
 	mayBegin := !o.continues
-	o.continues = strings.ContainsAny(content[len(content)-1:], ",[{")
+	o.continues = mayContinue(content)
 
-	b := block{column: column, begin: offset, lead: lead, isLeaf: lead == "" || rest != ""}
+	b := block{column: column, begin: offset, lead: lead, isLeaf: lead == "" || o.hasValue(rest)}
 	sibling, hasSibling := o.closeFor(b)
 	around = o.open
 	if len(around) > 0 && around[len(around)-1].isLeaf {
@@ -83,10 +96,30 @@ func (o *outline) add(line string, offset int) (around []block, begin int, isEnt
 	if lead == "-" && rest != "" {
 		if key, value := cutLead(rest); key != "" { // the item is a map that begins in this line
 			o.open[len(around)].isLeaf = false
-			o.open = append(o.open, block{column: column + len(content) - len(rest), begin: offset, lead: key, isLeaf: value != ""})
+			o.open = append(o.open, block{column: column + len(content) - len(rest), begin: offset, lead: key, isLeaf: o.hasValue(value)})
 		}
 	}
 	return around, b.begin, mayBegin && lead != "" && sibling.lead != ""
+}
+
+// hasValue reports whether what follows a key or a dash is more than a comment, and an anchor that nothing refers to.
+func (o *outline) hasValue(rest string) bool {
+	for word := range strings.FieldsSeq(rest) {
+		if name, isAnchor := strings.CutPrefix(word, "&"); !isAnchor || o.aliased[name] {
+			return word[0] != '#'
+		}
+	}
+	return false
+}
+
+// mayContinue reports whether a line may end in a comma or an opening bracket. Any # in it may begin its comment.
+func mayContinue(content string) bool {
+	for part := range strings.SplitSeq(content, "#") {
+		if part = strings.TrimRight(part, " \t"); strings.TrimRight(part, ",[{") != part {
+			return true
+		}
+	}
+	return false
 }
 
 // closeFor ends the blocks to whose last entry a line that begins as next does not belong. It returns the one that next
@@ -111,7 +144,7 @@ func cutLead(content string) (lead, rest string) {
 	if strings.ContainsAny(content[:1], "[]{},:?&!|>") {
 		return "", content
 	}
-	for i := range len(content) {
+	for i := 0; i < len(content) && content[i] != '#'; i++ {
 		isMark := content[i] == ':' || i == 0 && content[i] == '-'
 		if isMark && (i+1 == len(content) || content[i+1] == ' ' || content[i+1] == '\t') {
 			return content[:i+1], strings.TrimLeft(content[i+1:], " \t")

@@ -66,24 +66,27 @@ func TestRandomTextsGiveTheSameTreeInPieces(t *testing.T) {
 
 // The number is that of the pieces.
 var textsWithTraps = map[string]int{
-	"a:\n  b: |\n    c: d\n    e: f\n  g: h\n":                 2,
-	"a:\n- >\n  c: d\n  e: f\n- g\n":                           2,
-	"a: \"one\n  c: d\n  e: f\"\nb: c\n":                       2,
-	"a: {\nb: c, # d\ne: f\n}\n":                               1,
-	"a:\n  {\n  \"b\": \"c\",\n  \"d\": \"e\"\n  }\nf: g\n":    2,
-	"a:\n  - b: [\n\"c\",\n]\n  - d: e\nf: g\nh: i\n":          2,
-	"{\n\"a\": 1,\n\"b\": 2\n}\n":                              1,
-	"a: &x\n  b: c\n  d: e\nf: *x\n":                           2,
-	"a:\n- &x\n  b: c\n  d: e\n- *x\n":                         2,
-	"---\n# a: b\nc:\td\n'e: f':\n  g: h\n  i: j\n":            2,
-	"a:\n  -\n    b: c\n    d: e\n  -   f: g\n      h: i\n":    4,
-	"a:\n- - b\n  - c\n- - d\n":                                3,
-	"a:\n  \"b\": Dear all,\n  \"c\": d\n  \"e\": f\n  ä: ö\n": 3,
-	"  a: # b: c\n    d: e\n\n # f\n    g: h\n  i: j\n...\n":   3,
-	"a: b\n---\nc: d\ne: f\n":                                  0,
-	"a: &x\n  b: c\n  d: *x\n":                                 0,
-	"a:\n  b: c\n  - d\n":                                      0,
-	"a:\n    b: c\n  d: e\n  f: g\n":                           0,
+	"a:\n  b: |\n    c: d\n    e: f\n  g: h\n":                     2,
+	"a:\n- >\n  c: d\n  e: f\n- g\n":                               2,
+	"a: \"one\n  c: d\n  e: f\"\nb: c\n":                           2,
+	"a: {\nb: c, # d\ne: f\n}\n":                                   1,
+	"a:\n  {\n  \"b\": \"c\",\n  \"d\": \"e\"\n  }\nf: g\n":        2,
+	"a:\n  - b: [\n\"c\",\n]\n  - d: e\nf: g\nh: i\n":              2,
+	"{\n\"a\": 1,\n\"b\": 2\n}\n":                                  1,
+	"a: &x\n  b: c\n  d: e\nf: *x\n":                               2,
+	"a:\n- &x\n  b: c\n  d: e\n- *x\n":                             2,
+	"---\n# a: b\nc:\td\n'e: f':\n  g: h\n  i: j\n":                2,
+	"a:\n  -\n    b: c\n    d: e\n  -   f: g\n      h: i\n":        4,
+	"a:\n- - b\n  - c\n- - d\n":                                    3,
+	"a:\n  \"b\": Dear all,\n  \"c\": d\n  \"e\": f\n  ä: ö\n":     3,
+	"  a: # b: c\n    d: e\n\n # f\n    g: h\n  i: j\n...\n":       3,
+	"{\n\t\"a\": \"b #\",\n\t\"c\": \"d #\", # e\n\t\"f\": 1\n}\n": 1,
+	"a: &x # y\n  b: c\n  d: e\nf:\t# g\n- &z\n  h: i\n  j: k\n":   4,
+	"a: b\n--- # c: d\ne: f\n":                                     0,
+	"a: b\n---\nc: d\ne: f\n":                                      0,
+	"a: &x\n  b: c\n  d: *x\n":                                     0,
+	"a:\n  b: c\n  - d\n":                                          0,
+	"a:\n    b: c\n  d: e\n  f: g\n":                               0,
 }
 
 func TestTrapsGiveTheSameTreeInPieces(t *testing.T) {
@@ -128,7 +131,7 @@ func allocatedBy(text string, ps *Problems) uint64 {
 
 func TestLongMapsCostInProportion(t *testing.T) {
 	for head, entry := range map[string]string{
-		"aliases:\n": "  \"first.last%d@a.test\": \"someone@a.test\"\n",
+		"aliases: &all\n": "  \"first.last%d@a.test\": \"someone@a.test\"\n",
 		"tenants:\n- name: a\n- name: b\n  mailboxes:\n":         "    'first.last%d@a.test':\n      soft: on\n",
 		"tenants:\n  - contact: Dear all,\n    aliases: # all\n": "      first.last%d@ä.test:\tsomeone@a.test\n",
 	} {
