@@ -9,7 +9,8 @@ import (
 	"net/url"
 
 	"sluice/cmd/proxy/internal/daemon"
-	"sluice/cmd/proxy/internal/scan"
+	"sluice/config"
+	"sluice/internal/parse/mailfile"
 )
 
 type reportCommand struct {
@@ -40,7 +41,10 @@ func (c *reportCommand) Run(a *app) error {
 			failed = append(failed, fmt.Errorf("%s: %w", name, err))
 		}
 	})
-	return errors.Join(append(failed, scan.ExplainLimit(err))...)
+	if errors.Is(err, mailfile.ErrTooLarge) {
+		err = fmt.Errorf("%w\nthe limit is limits.max_message of the running process, %s", err, config.Size(limit))
+	}
+	return errors.Join(append(failed, err)...)
 }
 
 // askLimit returns limits.max_message of the running process, whose settings may differ from the file.

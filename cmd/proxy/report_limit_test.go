@@ -15,7 +15,7 @@ func TestReportStopsAtTheLimitOfTheRunningProcess(t *testing.T) {
 	in := strings.NewReader(large)
 	var out strings.Builder
 	code := run(t.Context(), []string{"report", "--as", "spam", "--config", src.File, "--admin", h.admin, "-"}, in, io.Discard, &out)
-	if said := out.String(); code != exitFailed || !strings.Contains(said, "102400 bytes") || !strings.Contains(said, "limits.max_message") {
+	if said := out.String(); code != exitFailed || !strings.Contains(said, "limits.max_message of the running process, 100KiB") {
 		t.Errorf("exit %d, %s", code, said)
 	}
 	if read := len(large) - in.Len(); read > 256<<10 {
