@@ -15,14 +15,14 @@ func TestProgress(t *testing.T) {
 		if r := NewReader(nil, &screen, "scan", 1); r.terminal != nil {
 			t.Error("progress without a terminal")
 		}
-		p := &progress{terminal: &screen, label: "scan"}
+		p := &Progress{terminal: &screen, label: "scan"}
 		out := p.NewWriter(&screen)
 		for i := range 5 {
 			fmt.Fprintln(out, i)
-			p.count(1 << 20)
-			time.Sleep(progressEvery / 2)
+			p.Add(1, 1<<20)
+			time.Sleep(ProgressEvery / 2)
 		}
-		p.erase()
+		p.Erase()
 		if want := "0\n1\n2\n\r\x1b[Kscan: 3 messages, 3 MiB\r\x1b[K3\n4\n\r\x1b[Kscan: 5 messages, 5 MiB\r\x1b[K"; screen.String() != want {
 			t.Errorf("%q\nwant %q", screen.String(), want)
 		}
