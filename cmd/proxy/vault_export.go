@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/scan"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/textfile"
@@ -69,7 +70,7 @@ func (c *vaultExportCommand) Run(a *app) error {
 	case err != nil:
 		fmt.Fprintf(a.stderr, "All mail under these addresses is exported, whoever had them, and none under addresses that the file lacks: %v.\n", err)
 		scope := vault.OfMailbox(tenant, addresses...)
-		mail = &vaultaccess.Selection{Shelves: v, Scope: scope, Sure: &scope}
+		mail = &vaultaccess.Selection{Shelves: v, Scope: scope, Sure: scope}
 	case len(c.Rcpt) == 0:
 		holder, err := tenure.ChooseHolder(tenant, c.Holder, r.Names.Ledger.ListHolders(tenant))
 		if err != nil {
@@ -98,11 +99,17 @@ func describeMailbox(names tenure.Names, card *vault.Card) string {
 // export prints the selected mail of the shelf, and says what it has left out.
 func (c *vaultExportCommand) export(a *app, mail *vaultaccess.Selection, tenant string, whose func(*vault.Card) string) (err error) {
 	n, entries := 0, mail.Walk(a.ctx, vault.Shelf(c.Shelf))
-	if c.Unopened {
-		n, err = mail.Shelves.ExportUnopened(a.ctx, a.stdout, entries)
-	} else {
-		n, err = mail.Shelves.Export(a.ctx, a.stdout, entries, whose)
+	var progress scan.Progress
+	if !scan.IsTerminal(a.stdout) { // else the line would stand in the middle of the export
+		progress = scan.NewProgress(a.stderr, "export")
 	}
+	done := func(size int64) { progress.Add(1, size) }
+	if c.Unopened {
+		n, err = mail.Shelves.ExportUnopened(a.ctx, a.stdout, entries, done)
+	} else {
+		n, err = mail.Shelves.Export(a.ctx, a.stdout, entries, whose, done)
+	}
+	progress.Erase()
 	fmt.Fprintln(a.stderr, "Messages exported:", n)
 	switch {
 	case errors.Is(err, vault.ErrOtherKey):
@@ -122,7 +129,7 @@ func (c *vaultExportCommand) printLeftOut(a *app, mail *vaultaccess.Selection) e
 	for _, why := range slices.Sorted(maps.Keys(mail.LeftOut)) {
 		fmt.Fprintf(a.stderr, "Left out: %d %s.\n", mail.LeftOut[why], why)
 	}
-	listed := vaultaccess.Selection{Shelves: mail.Shelves, Scope: mail.Scope, Sure: &mail.Scope} // each card would cost a request
+	listed := vaultaccess.Selection{Shelves: mail.Shelves, Scope: mail.Scope, Sure: mail.Scope} // each card would cost a request
 	for _, shelf := range []vault.Shelf{vault.Copy, vault.Held, vault.Waiting} {
 		if string(shelf) == c.Shelf {
 			continue
@@ -157,9 +164,9 @@ func (c *vaultExportCommand) findOwners(a *app, file *policy.Snapshot, names ten
 // returns the mail under that name and the addresses of the file instead, and counts the rest as left out.
 func (c *vaultExportCommand) selectMailboxes(v *vault.Vault, names tenure.Names, owners []string, tenant string, inFile []string) *vaultaccess.Selection {
 	var tenants []string
-	var sure *vault.Scope
+	var sure vault.Scope
 	if c.Tenant != nil {
-		tenants, sure = append(tenants, tenant), new(vault.OfMailbox(tenant, inFile...))
+		tenants, sure = append(tenants, tenant), vault.OfMailbox(tenant, inFile...)
 	}
 	addresses := slices.Clone(inFile)
 	for old := range tenure.ListGivenUp(names, inFile) {

@@ -11,6 +11,7 @@
 //	write.go     sealing a message while it arrives
 //	read.go      opening cards and messages
 //	walk.go      all names of a shelf, oldest first
+//	choice.go    selecting entries by their cards; ahead.go reads several objects at once, in order
 //	list.go      pages and searches, newest first
 //	timeline.go  held entries by time, a short cut for lists of many mailboxes
 //	arrivals.go  held entries that are new, for digests; batch.go passes many on in parts

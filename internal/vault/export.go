@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // mailboxField says in an export whose a message is.
@@ -24,27 +26,30 @@ var untrustedField = regexp.MustCompile(`(?i)(^|\r)` + mailboxField + `[ \t]*:`)
 
 // Export writes entries as an mbox (RFC 4155) with the quoting of mboxrd, and returns their number. Entries that do
 // not open are left out, and the error at the end counts them by reason. If whose is not nil, each message begins with
-// a field that has its result.
-func (v *Vault) Export(ctx context.Context, to io.Writer, entries iter.Seq2[Entry, error], whose func(*Card) string) (int, error) {
-	out := bufio.NewWriterSize(to, 64<<10)
-	messages, err := exportEach(entries, func(e Entry) error {
-		m, err := v.openVerified(ctx, e)
-		if err != nil {
-			return err
-		}
-		return writeMbox(out, &m.sealed.record.Card, m, whose)
+// a field that has its result. done gets the size of each message in turn, and 0 for one that is left out.
+func (v *Vault) Export(ctx context.Context, to io.Writer, entries iter.Seq2[Entry, error], whose func(*Card) string, done func(size int64)) (int, error) {
+	out, verifying := bufio.NewWriterSize(to, 64<<10), make(chan struct{}, objectsAtOnce)
+	opened := readAhead(ctx, v, objectsAtOnce, entries, func(ctx context.Context, e Entry) (*message, error) {
+		return v.openVerified(ctx, e, verifying)
+	})
+	messages, err := exportEach(opened, done, func(m *message) (int64, error) {
+		card := &m.sealed.record.Card
+		m.sealed.atOnce = objectsAtOnce // only one message at a time takes that memory
+		return card.Size, writeMbox(out, card, m, whose)
 	})
 	return messages, errors.Join(err, out.Flush())
 }
 
-// exportEach writes each entry, and counts. It goes on after an error that concerns only one.
-func exportEach(entries iter.Seq2[Entry, error], write func(Entry) error) (messages int, _ error) {
+// exportEach writes each message, and counts. It goes on after an error that concerns only one.
+func exportEach[T any](opened iter.Seq2[T, error], done func(int64), write func(T) (size int64, _ error)) (messages int, _ error) {
 	reasons := []error{ErrOtherKey, ErrNotSealed, ErrKeyMissing, ErrDamaged}
 	skipped := make([]int, len(reasons))
-	for e, err := range entries {
+	for m, err := range opened {
+		var size int64
 		if err == nil {
-			err = write(e)
+			size, err = write(m)
 		}
+		done(size)
 		switch i := slices.IndexFunc(reasons, func(reason error) bool { return errors.Is(err, reason) }); {
 		case err == nil:
 			messages++
@@ -63,16 +68,23 @@ func exportEach(entries iter.Seq2[Entry, error], write func(Entry) error) (messa
 	return messages, errors.Join(errs...)
 }
 
-// openVerified reads a message with pieces twice, as half a message cannot be taken back from an mbox.
-func (v *Vault) openVerified(ctx context.Context, e Entry) (*message, error) {
+// openVerified opens a message and verifies all its pieces, as half a message cannot be taken back from an mbox. It
+// keeps only the first. Each of the others takes a place in verifying while it is read.
+func (v *Vault) openVerified(ctx context.Context, e Entry, verifying chan struct{}) (*message, error) {
 	m, err := v.openMessage(ctx, e)
-	if err != nil || len(m.sealed.record.Pieces) == 0 {
-		return m, err
-	}
-	if _, err := io.Copy(io.Discard, m); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	return v.openMessage(ctx, e)
+	pieces, sound := errgroup.WithContext(ctx)
+	for i := m.sealed.next; i < len(m.sealed.record.Pieces) && sound.Err() == nil; i++ {
+		verifying <- struct{}{}
+		pieces.Go(func() error {
+			defer func() { <-verifying }()
+			_, err := m.sealed.fetchPiece(i)
+			return err
+		})
+	}
+	return m, cmp.Or(pieces.Wait(), ctx.Err())
 }
 
 // writeMbox writes one message, with LF for CRLF. Errors of out stay in it, and its last write returns them.

@@ -36,14 +36,14 @@ func TestExport(t *testing.T) {
 			want += strings.Replace(separator, "info@partner.test", shown, 1) + "x\n\n"
 		}
 		var mbox strings.Builder
-		n, err := w.Export(w.ctx, &mbox, w.Walk(w.ctx, Query{Shelf: Copy, Scope: anns}), nil)
+		n, err := w.Export(w.ctx, &mbox, w.Walk(w.ctx, Query{Shelf: Copy, Scope: anns}), nil, func(int64) {})
 		w.wantError(err, ErrDamaged)
 		w.want("messages", n, 6)
 		w.want("mbox", strings.ReplaceAll(mbox.String(), long, "…"), strings.ReplaceAll(want, long, "…"))
 
 		w.a.Set(storetest.Down)
 		w.b.Set(storetest.Down)
-		_, err = w.Export(w.ctx, &mbox, w.Walk(w.ctx, Query{Shelf: Copy, Scope: anns}), nil)
+		_, err = w.Export(w.ctx, &mbox, w.Walk(w.ctx, Query{Shelf: Copy, Scope: anns}), nil, func(int64) {})
 		w.wantError(err, ErrTooFew)
 	})
 }
@@ -75,7 +75,7 @@ func TestExportUnopened(t *testing.T) {
 	e := w.putContent(Copy, large, cardFor(ann, "sealed"), cardFor(bob, "his"))[0]
 	w.a.Set(storetest.Down)
 	var archive bytes.Buffer
-	n, err := w.ExportUnopened(w.ctx, &archive, w.Walk(w.ctx, Query{Shelf: Copy, Scope: OfTenants("school")}))
+	n, err := w.ExportUnopened(w.ctx, &archive, w.Walk(w.ctx, Query{Shelf: Copy, Scope: OfTenants("school")}), func(int64) {})
 	w.want("export", []any{n, err}, []any{1, "1 left out: " + ErrNotSealed.Error()})
 
 	// The owner has nothing but the archive and his key.

@@ -88,9 +88,9 @@ func TestSealTo(t *testing.T) {
 	w.a.Empty()
 	w.want("copied", w.care().Copied, 4)
 	q := Query{Shelf: Copy, Scope: anns}
-	n, err := w.Export(w.ctx, io.Discard, w.Walk(w.ctx, q), nil)
+	n, err := w.Export(w.ctx, io.Discard, w.Walk(w.ctx, q), nil, func(int64) {})
 	w.want("export without the key", []any{n, err}, []any{1, "1 left out: " + ErrOtherKey.Error()})
-	w.want("export with it", must(w.addPod(Settings{OwnerKeys: []string{owner.String()}}).Export(w.ctx, io.Discard, w.Walk(w.ctx, q), nil)), 2)
+	w.want("export with it", must(w.addPod(Settings{OwnerKeys: []string{owner.String()}}).Export(w.ctx, io.Discard, w.Walk(w.ctx, q), nil, func(int64) {})), 2)
 	w.want("erased", must(w.Erase(w.ctx, anns)), Erased{Held: 1, Copies: 2})
 }
 

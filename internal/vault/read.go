@@ -84,7 +84,7 @@ func (v *Vault) openMessage(ctx context.Context, e Entry) (*message, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &message{sealed: joiner{ctx: ctx, vault: v, name: n, has: e.has}}
+	m := &message{sealed: joiner{ctx: ctx, vault: v, name: n, has: e.has, atOnce: 1}}
 	err = v.fetch(ctx, wanted{path: n.path, has: e.has, accept: func(data []byte) (err error) {
 		if m.sealed.record, err = ring.openEntry(n, data); err == nil {
 			m.sealed.rest = data[n.cardSize:]
@@ -130,11 +130,13 @@ type joiner struct {
 	name   name
 	has    storeMask
 	record *record
+	atOnce int // how many pieces are read at a time
 
-	next   int // piece
-	unread []byte
-	rest   []byte
-	err    error
+	next    int               // piece
+	reading readQueue[[]byte] // the pieces from next on
+	unread  []byte
+	rest    []byte
+	err     error
 }
 
 func (j *joiner) Read(p []byte) (int, error) {
@@ -143,7 +145,7 @@ func (j *joiner) Read(p []byte) (int, error) {
 		case j.err != nil:
 			return 0, j.err
 		case j.next < len(j.record.Pieces):
-			j.err = j.fetchPiece()
+			j.unread, j.err = j.nextPiece()
 		case len(j.rest) > 0:
 			j.unread, j.rest = j.rest, nil
 		default:
@@ -155,20 +157,26 @@ func (j *joiner) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func (j *joiner) fetchPiece() error {
-	i := j.next
+func (j *joiner) nextPiece() ([]byte, error) {
+	for i := j.next + len(j.reading); i < min(j.next+j.atOnce, len(j.record.Pieces)); i++ {
+		j.reading.start(j.vault, func() ([]byte, error) { return j.fetchPiece(i) })
+	}
 	j.next++
+	return j.reading.next()
+}
+
+func (j *joiner) fetchPiece(i int) (piece []byte, _ error) {
 	path := namePiece(j.name.shelf, j.name.day, j.name.message, i)
 	err := j.vault.fetch(j.ctx, wanted{path: path, has: j.has, accept: func(data []byte) error {
 		err := j.record.checkPiece(i, data)
 		if err == nil {
-			j.unread = data
+			piece = data
 		}
 		return err
 	}})
 	if errors.Is(err, ErrNone) {
 		j.vault.noteDamage(path, j.vault.maskAll(), false)
-		return fmt.Errorf("%w: piece %d is missing", ErrDamaged, i)
+		return nil, fmt.Errorf("%w: piece %d is missing", ErrDamaged, i)
 	}
-	return err
+	return piece, err
 }

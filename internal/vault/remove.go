@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// removalsAtOnce is how many entries Erase removes at a time: 16.
-const removalsAtOnce = 16
+// removalsAtOnce is how many entries Erase removes at a time: 32.
+const removalsAtOnce = 32
 
 // Erased counts the entries that Erase has removed.
 type Erased struct {
@@ -56,45 +56,33 @@ func (v *Vault) AllowExpiry(ctx context.Context, e Entry) error {
 // Erase removes all entries for some addresses or tenants, also those that have expired and that care has not removed yet.
 // While mail waits for them it returns ErrMailWaits. After another error it can be called again.
 func (v *Vault) Erase(ctx context.Context, s Scope) (Erased, error) {
-	return v.EraseSome(ctx, s, func(context.Context, Entry) (bool, error) { return true, nil })
+	return v.EraseSome(ctx, s, Choice{Sure: s})
 }
 
-// EraseSome is Erase for the entries that wants selects. It gets them without their cards.
-func (v *Vault) EraseSome(ctx context.Context, s Scope, wants func(context.Context, Entry) (bool, error)) (Erased, error) {
+// EraseSome is Erase for the entries that c selects.
+func (v *Vault) EraseSome(ctx context.Context, s Scope, c Choice) (Erased, error) {
 	if s.anyAddress && s.anyTenant {
 		return Erased{}, errors.New("only the mail of single addresses or tenants can be erased")
 	}
 	ring, now := v.ring.Load(), v.now()
 	sel := ring.hashScope(s)
-	for g, err := range v.scanSelection(ctx, Waiting, sel) {
-		if err != nil {
-			return Erased{}, err
-		}
-		if !g.isLive(ring, now) {
-			continue
-		}
-		if is, err := wants(ctx, g.describe(ring, now)); is || err != nil {
-			return Erased{}, cmp.Or(err, ErrMailWaits)
-		}
+	chosen := func(ctx context.Context, shelf Shelf, isMeant func(group) bool) iter.Seq2[group, error] {
+		return choose(ctx, v, c, v.scanSelection(ctx, shelf, sel, isMeant), func(g group) Entry { return g.describe(ring, now) })
 	}
+	waits := func(g group) bool { return g.shelf == Waiting && g.isLive(ring, now) }
+	for _, err := range chosen(ctx, Waiting, waits) {
+		return Erased{}, cmp.Or(err, ErrMailWaits)
+	}
+	isRemovable := func(g group) bool { return g.has != 0 && !waits(g) } // what waits has come just now, and had a 250
 	counts := map[Shelf]int{}
 	removals, ctx := errgroup.WithContext(ctx)
 	removals.SetLimit(removalsAtOnce)
 	for _, shelf := range shelves {
-		for g, err := range v.scanSelection(ctx, shelf, sel) {
+		for g, err := range chosen(ctx, shelf, isRemovable) {
 			if err != nil {
 				return Erased{}, cmp.Or(removals.Wait(), err)
 			}
-			live := g.isLive(ring, now)
-			if g.has == 0 || live && shelf == Waiting { // it has come just now, and had a 250
-				continue
-			}
-			if is, err := wants(ctx, g.describe(ring, now)); err != nil {
-				return Erased{}, cmp.Or(removals.Wait(), err)
-			} else if !is {
-				continue
-			}
-			if live {
+			if g.isLive(ring, now) {
 				counts[shelf]++
 			}
 			removals.Go(func() error { return v.removeGroup(ctx, &g) })
@@ -106,8 +94,8 @@ func (v *Vault) EraseSome(ctx context.Context, s Scope, wants func(context.Conte
 	return Erased{Held: counts[Held], Copies: counts[Copy]}, nil
 }
 
-// scanSelection yields all groups of a selection, whatever their time and their marks.
-func (v *Vault) scanSelection(ctx context.Context, shelf Shelf, sel selection) iter.Seq2[group, error] {
+// scanSelection yields the groups of a selection that are meant, whatever their time and their marks.
+func (v *Vault) scanSelection(ctx context.Context, shelf Shelf, sel selection, isMeant func(group) bool) iter.Seq2[group, error] {
 	return func(yield func(group, error) bool) {
 		l := v.newLister()
 		days, err := l.findAllDays(ctx, shelf)
@@ -118,7 +106,7 @@ func (v *Vault) scanSelection(ctx context.Context, shelf Shelf, sel selection) i
 		for _, day := range days {
 			for _, prefix := range sel.prefixes {
 				for g, err := range l.scanGroups(ctx, shelf.dayPrefix(day)+prefix, "", nil) {
-					if (err != nil || sel.covers(g.name)) && !yield(g, err) || err != nil {
+					if (err != nil || sel.covers(g.name) && isMeant(g)) && !yield(g, err) || err != nil {
 						return
 					}
 				}

@@ -15,38 +15,72 @@ var ErrNotSealed = errors.New("the copy is sealed to vault.key, and not to its o
 
 // ExportUnopened writes the entries that only their owner's key opens as a tar archive, with their pieces and under their
 // names in the stores. It counts as Export does. Without that key it cannot verify them.
-func (v *Vault) ExportUnopened(ctx context.Context, to io.Writer, entries iter.Seq2[Entry, error]) (int, error) {
+func (v *Vault) ExportUnopened(ctx context.Context, to io.Writer, entries iter.Seq2[Entry, error], done func(size int64)) (int, error) {
 	out := tar.NewWriter(to)
-	messages, err := exportEach(entries, func(e Entry) error {
-		if _, err := v.readCard(ctx, e); !errors.Is(err, ErrOtherKey) {
-			return cmp.Or(err, ErrNotSealed)
+	messages, err := exportEach(readAhead(ctx, v, objectsAtOnce, entries, v.readUnopened), done, func(u unopened) (size int64, _ error) {
+		pieces := func(yield func(listed, error) bool) {
+			for _, piece := range u.pieces {
+				if !yield(piece, nil) {
+					return
+				}
+			}
 		}
-		n, _ := parseID(e.ID) // readCard has parsed it
-		for piece, err := range v.newLister().scanObjects(ctx, n.shelf.dayPrefix(n.day)+pieceDir+n.message+".", "") {
+		for piece, err := range readAhead(ctx, v, objectsAtOnce, pieces, v.readObject) {
 			if err == nil {
-				err = v.archiveObject(ctx, out, piece, e.Time)
+				err = piece.archive(out, u.time)
 			}
 			if err != nil {
-				return err
+				return size, err
 			}
+			size += int64(len(piece.content))
 		}
 		// The entry comes last, so that an archive that is cut off has none without its pieces.
-		return v.archiveObject(ctx, out, listed{path: n.path, has: e.has}, e.Time)
+		return size + int64(len(u.entry.content)), u.entry.archive(out, u.time)
 	})
 	return messages, errors.Join(err, out.Close())
 }
 
-func (v *Vault) archiveObject(ctx context.Context, out *tar.Writer, object listed, at time.Time) error {
-	var content []byte
-	err := v.fetch(ctx, wanted{path: object.path, has: object.has, accept: func(data []byte) error {
-		content = data
+// An unopened is an entry as it is stored, with the names of its pieces.
+type unopened struct {
+	entry  storedObject
+	time   time.Time
+	pieces []listed
+}
+
+func (v *Vault) readUnopened(ctx context.Context, e Entry) (u unopened, err error) {
+	if _, err := v.readCard(ctx, e); !errors.Is(err, ErrOtherKey) {
+		return u, cmp.Or(err, ErrNotSealed)
+	}
+	n, _ := parseID(e.ID) // readCard has parsed it
+	for piece, err := range v.newLister().scanObjects(ctx, n.shelf.dayPrefix(n.day)+pieceDir+n.message+".", "") {
+		if err != nil {
+			return u, err
+		}
+		u.pieces = append(u.pieces, piece)
+	}
+	u.time = e.Time
+	u.entry, err = v.readObject(ctx, listed{path: n.path, has: e.has})
+	return u, err
+}
+
+type storedObject struct {
+	path    string
+	content []byte
+}
+
+func (v *Vault) readObject(ctx context.Context, l listed) (storedObject, error) {
+	o := storedObject{path: l.path}
+	err := v.fetch(ctx, wanted{path: l.path, has: l.has, accept: func(data []byte) error {
+		o.content = data
 		return nil
 	}})
+	return o, err
+}
+
+func (o storedObject) archive(out *tar.Writer, at time.Time) error {
+	err := out.WriteHeader(&tar.Header{Name: o.path, Mode: 0o600, Size: int64(len(o.content)), ModTime: at})
 	if err == nil {
-		err = out.WriteHeader(&tar.Header{Name: object.path, Mode: 0o600, Size: int64(len(content)), ModTime: at})
-	}
-	if err == nil {
-		_, err = out.Write(content)
+		_, err = out.Write(o.content)
 	}
 	return err
 }

@@ -59,33 +59,23 @@ func (a *Access) Erase(ctx context.Context, p Person) (vault.Erased, error) {
 	if t.IsWhole() && p.Present && !p.Strays && len(p.Addresses) <= 1 { // the names say all
 		return a.Shelves.Erase(ctx, p.scope())
 	}
-	return a.Shelves.EraseSome(ctx, p.scope(), func(ctx context.Context, listed vault.Entry) (bool, error) {
-		e, err := a.Shelves.Load(ctx, listed)
-		switch {
-		case err == nil:
-			return p.has(e.Card.Mailbox, e.Card.Filing()), nil
-		case errors.Is(err, vault.ErrNone):
-			return false, nil
-		case !isUnreadable(err):
-			return false, err
+	return a.Shelves.EraseSome(ctx, p.scope(), vault.Choice{Wants: func(e vault.Entry) bool {
+		if e.Card.Mailbox != "" {
+			return p.has(e.Card.Mailbox, e.Card.Filing())
 		}
 		for _, tenant := range t.Names { // without its card, its time has to tell
-			if a.Shelves.Covers(vault.OfTenants(tenant), listed.ID) {
+			if a.Shelves.Covers(vault.OfTenants(tenant), e.ID) {
 				address := p.Address
 				for old := range tenure.ListGivenUp(p.Names, append(slices.Clone(p.Addresses), p.Address)) {
-					if a.Shelves.Covers(vault.OfAddresses(old), listed.ID) {
+					if a.Shelves.Covers(vault.OfAddresses(old), e.ID) {
 						address = old
 					}
 				}
-				return p.has(address, tenure.Filing{Tenant: tenant, Time: listed.Time}), nil
+				return p.has(address, tenure.Filing{Tenant: tenant, Time: e.Time})
 			}
 		}
-		return p.Strays, nil
-	})
-}
-
-func isUnreadable(err error) bool {
-	return errors.Is(err, vault.ErrOtherKey) || errors.Is(err, vault.ErrKeyMissing) || errors.Is(err, vault.ErrDamaged)
+		return p.Strays
+	}})
 }
 
 // Passed counts the entries that Pass has given to another mailbox, and those that stay as they do not open or are
@@ -117,7 +107,7 @@ func (a *Access) Pass(ctx context.Context, p Person, to string) (done Passed, _ 
 			switch {
 			case err == nil:
 				*counts[shelf]++
-			case isUnreadable(err), errors.Is(err, vault.ErrClaimed):
+			case vault.IsUnreadable(err), errors.Is(err, vault.ErrClaimed):
 				done.Left++
 			case !errors.Is(err, vault.ErrNone) && !errors.Is(err, vault.ErrSent):
 				return done, err

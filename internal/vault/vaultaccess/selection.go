@@ -17,8 +17,8 @@ import (
 type Selection struct {
 	Shelves *vault.Vault
 	Scope   vault.Scope
-	// Sure has those entries of Scope that are selected without a look at their cards. Nil: none.
-	Sure *vault.Scope
+	// Sure has those entries of Scope that are selected without a look at their cards.
+	Sure vault.Scope
 	// Judge reports whether another entry of Scope is selected. If not, why says what it is, unless nobody would miss it.
 	// The entry has no card if that does not open.
 	Judge func(vault.Entry) (isSelected bool, why string)
@@ -80,20 +80,8 @@ func isTenants(n tenure.Names, name string, h tenure.Holder, address string, f t
 	return h.Has(f)
 }
 
-// has reads the card of a listed entry, and reports whether it is selected.
-func (s *Selection) has(ctx context.Context, listed vault.Entry) (bool, error) {
-	if s.Sure != nil && s.Shelves.Covers(*s.Sure, listed.ID) {
-		return true, nil
-	}
-	e, err := s.Shelves.Load(ctx, listed)
-	switch {
-	case errors.Is(err, vault.ErrNone):
-		return false, nil
-	case isUnreadable(err):
-		e = listed
-	case err != nil:
-		return false, err
-	}
+// wants reports whether an entry is selected, and counts it if it is left out.
+func (s *Selection) wants(e vault.Entry) bool {
 	is, why := s.Judge(e)
 	if !is && why != "" {
 		if s.LeftOut == nil {
@@ -101,22 +89,12 @@ func (s *Selection) has(ctx context.Context, listed vault.Entry) (bool, error) {
 		}
 		s.LeftOut[why]++
 	}
-	return is, nil
+	return is
 }
 
 // Walk is vault.Vault.Walk for the selected entries of a shelf.
 func (s *Selection) Walk(ctx context.Context, shelf vault.Shelf) iter.Seq2[vault.Entry, error] {
-	return func(yield func(vault.Entry, error) bool) {
-		for e, err := range s.Shelves.Walk(ctx, vault.Query{Shelf: shelf, Scope: s.Scope}) {
-			is := false
-			if err == nil {
-				is, err = s.has(ctx, e)
-			}
-			if (is || err != nil) && !yield(e, err) || err != nil {
-				return
-			}
-		}
-	}
+	return s.Shelves.WalkSome(ctx, vault.Query{Shelf: shelf, Scope: s.Scope}, vault.Choice{Sure: s.Sure, Wants: s.wants})
 }
 
 // Count returns the number of selected entries on a shelf.
@@ -132,5 +110,5 @@ func (s *Selection) Count(ctx context.Context, shelf vault.Shelf) (n int, _ erro
 
 // Erase removes the selected entries, as vault.Vault.Erase does.
 func (s *Selection) Erase(ctx context.Context) (vault.Erased, error) {
-	return s.Shelves.EraseSome(ctx, s.Scope, s.has)
+	return s.Shelves.EraseSome(ctx, s.Scope, vault.Choice{Sure: s.Sure, Wants: s.wants})
 }
