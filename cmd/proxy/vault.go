@@ -8,11 +8,15 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"sluice/cmd/proxy/internal/assemble"
+	"sluice/cmd/proxy/internal/scan"
 	"sluice/cmd/proxy/internal/site"
+	"sluice/internal/cluster/pace"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/store/storemark"
 	"sluice/internal/vault"
@@ -159,7 +163,7 @@ func (c *vaultEraseCommand) Run(a *app) error {
 		vault.Erased
 		Removed, Remains string
 	}
-	text, err := c.api(a, http.MethodDelete, "/vault/"+url.PathEscape(c.Address), holderValues(c.Holder), nil, &r)
+	text, err := c.request(a, "erase", http.MethodDelete, "/vault/"+url.PathEscape(c.Address), &r)
 	if err != nil {
 		return err
 	}
@@ -176,7 +180,7 @@ func (c *vaultEraseCommand) eraseTenant(a *app) error {
 		Plan, Removed, Remains string
 		Silent                 []string
 	}
-	if _, err := c.api(a, http.MethodGet, path, holderValues(c.Holder), nil, &r); err != nil {
+	if _, err := c.request(a, "count", http.MethodGet, path, &r); err != nil {
 		return err
 	}
 	fmt.Fprintln(a.stderr, r.Plan)
@@ -185,7 +189,7 @@ func (c *vaultEraseCommand) eraseTenant(a *app) error {
 			return err
 		}
 	}
-	text, err := c.api(a, http.MethodDelete, path, holderValues(c.Holder), nil, &r)
+	text, err := c.request(a, "erase", http.MethodDelete, path, &r)
 	if err != nil {
 		return fmt.Errorf("%w\nif the erasure was cut off, run the command again to finish it", err)
 	}
@@ -196,6 +200,49 @@ func (c *vaultEraseCommand) eraseTenant(a *app) error {
 		return err
 	}
 	return errors.New("the erasure is not complete; run the command again later")
+}
+
+// request is api for an erasure. Meanwhile a terminal shows how many messages the pod has examined.
+func (c *vaultEraseCommand) request(a *app, label, method, path string, value any) (_ string, err error) {
+	if c.Config != "" { // so that the file is read once
+		if c.Admin, err = c.address(a); err != nil {
+			return "", err
+		}
+	}
+	if scan.IsTerminal(a.stderr) {
+		progress := scan.NewProgress(a.stderr, label)
+		defer progress.Erase()
+		stop := watchExamined(*a, adminFlags{Admin: c.Admin}, func(n int) { progress.Add(n, 0) })
+		defer stop()
+	}
+	return c.api(a, method, path, holderValues(c.Holder), nil, value)
+}
+
+// watchExamined passes to add how many more messages the pod has examined, until stop is called or the pod does not
+// tell. One of 0.12.0 never does.
+func watchExamined(a app, pod adminFlags, add func(int)) (stop func()) {
+	ctx, cancel := context.WithCancel(a.ctx)
+	a.ctx = ctx
+	count := func() (int, error) {
+		text, err := pod.ask(&a, http.MethodGet, "/-/examined", nil, nil)
+		if err != nil {
+			return 0, err
+		}
+		return strconv.Atoi(text)
+	}
+	now, err := count()
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for before := now; err == nil && now >= before; now, err = count() { // a new process counts from 0
+			add(now - before)
+			before = now
+			pace.Sleep(ctx, scan.ProgressEvery)
+		}
+	})
+	return func() {
+		cancel()
+		watching.Wait()
+	}
 }
 
 func parseVaultAddress(address string) (policy.Mailbox, error) {

@@ -121,6 +121,11 @@ tenants: [{name: clinic, domains: [y.test]}]
 	change("POST", "/mailboxes/tenant:clinic", `{"remove": ["ann@y.test"]}`)
 	change("POST", "/mailboxes/tenant:clinic", `{"add": [{"address": "ann@y.test"}]}`)
 	wantCommand(t, whole, exitDone, "\nX-Sluice-Mailbox: ann@y.test (former holder)\nSubject: for ann@y.test", "exported: 3\n")
+
+	wantCommand(t, "vault erase --tenant clinic --yes --admin "+h.admin, exitDone, "Copies: 3.", "Copies: 3.")
+	if n, err := (adminFlags{Admin: h.admin}).ask(&app{ctx: t.Context()}, http.MethodGet, "/-/examined", nil, nil); n != "6" {
+		t.Errorf("to count and to erase, the pod has examined %q, %v", n, err)
+	}
 }
 
 func TestVaultCareAndEraseCommands(t *testing.T) {
@@ -244,4 +249,33 @@ func TestReleaseCommandMentionsAVirusOnlyWithItsFlag(t *testing.T) {
 	release := "quarantine release one --admin " + server.Listener.Addr().String()
 	wantCommand(t, release, exitDone, `"block":false}`, "")
 	wantCommand(t, release+" --despite-virus", exitDone, `"despite_virus":true}`, "")
+}
+
+func TestEraseCommandCountsWhatThePodExamines(t *testing.T) {
+	// The pod has examined 500 before. Then a new process takes over, which ends the count.
+	answers := make(chan string, 3)
+	for _, n := range []string{"500", "530", "2"} {
+		answers <- n
+	}
+	close(answers)
+	ended := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		n := <-answers
+		io.WriteString(w, n)
+		if n == "2" {
+			close(ended)
+		}
+	}))
+	defer server.Close()
+	var added []int
+	watch := func() (stop func()) {
+		return watchExamined(app{ctx: t.Context()}, adminFlags{Admin: server.Listener.Addr().String()}, func(n int) { added = append(added, n) })
+	}
+	stop := watch()
+	<-ended
+	stop()
+	watch()() // an answer that is no number
+	if fmt.Sprint(added) != "[0 30]" {
+		t.Errorf("counted %v", added)
+	}
 }

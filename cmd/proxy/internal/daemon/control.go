@@ -27,6 +27,7 @@ func (p *Proxy) controlHandler() http.Handler {
 	mux.HandleFunc("POST /-/confirm", p.stores.serveConfirm)
 	mux.HandleFunc("POST /-/learn", p.teacher.serveLesson)
 	mux.HandleFunc("POST /-/forget", p.senders.serveForget)
+	mux.HandleFunc("GET /-/examined", p.shelving.serveExamined)
 	return mux
 }
 
