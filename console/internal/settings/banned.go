@@ -145,6 +145,7 @@ func (c *Pages) bannedBoxesOf(p *web.Person, owner string, file banlist.Entries)
 	for i, kind := range banlist.Kinds {
 		k, box := banlist.Kind(i), &b.Boxes[i]
 		box.Key = kind.Key
+		slices.SortFunc(box.All, newestFirst) // links are of two kinds of record
 		for _, text := range *file.Of(k) {
 			if !seen[k.RecordName(text)] {
 				box.All = append(box.All, entry{Entry: text})

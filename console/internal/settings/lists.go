@@ -10,6 +10,7 @@ import (
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
+	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
@@ -54,9 +55,13 @@ func (c *Pages) showLists(q *web.Call) (any, error) {
 		return nil, err
 	}
 	page := c.listsOf(q.Who, owner)
-	if !q.JSON {
-		page.Below = c.listBlocksBelow(q.Who, owner)
+	if q.JSON {
+		return page, nil
 	}
+	if _, _, ok := readNext(q); !ok {
+		return nil, web.ErrNext
+	}
+	page.Below = c.listBlocksBelow(q.Who, owner, q.Search())
 	return page, nil
 }
 
@@ -85,19 +90,30 @@ func (c *Pages) listsOf(p *web.Person, owner string) *listPage {
 
 // entries returns one list, the newest entry first and the configuration file's last.
 func (c *Pages) entries(owner, kind string, file []string) []entry {
-	all, listed := []entry{}, map[string]bool{}
-	for _, r := range c.Book.Of(owner, kind) {
-		all = append(all, entry{Entry: r.Name, By: r.Who, Time: r.Time})
-		listed[r.Name] = true
-	}
-	slices.SortStableFunc(all, func(a, b entry) int { return b.Time.Compare(a.Time) })
+	records := c.Book.Of(owner, kind)
+	all, unlisted := make([]entry, 0, len(records)+len(file)), make(map[string]bool, len(file))
 	for _, text := range file {
-		if !listed[text] {
-			listed[text] = true
+		unlisted[text] = true
+	}
+	for _, r := range records {
+		all = append(all, entry{Entry: r.Name, By: r.Who, Time: r.Time})
+		delete(unlisted, r.Name)
+	}
+	slices.SortFunc(all, newestFirst)
+	for _, text := range file {
+		if unlisted[text] {
+			delete(unlisted, text)
 			all = append(all, entry{Entry: text})
 		}
 	}
 	return all
+}
+
+func newestFirst(a, b entry) int {
+	if order := b.Time.Compare(a.Time); order != 0 {
+		return order
+	}
+	return strings.Compare(a.Entry, b.Entry)
 }
 
 func (c *Pages) changeLists(q *web.Call) (any, error) {
@@ -179,7 +195,7 @@ const mostBelow = 20
 
 // listBlocksBelow returns the newest blocks of the tenants and domains below an owner. Lists opens with the widest owner,
 // and a block that was just made must not seem lost there.
-func (c *Pages) listBlocksBelow(p *web.Person, owner string) (all []entryBelow) {
+func (c *Pages) listBlocksBelow(p *web.Person, owner, search string) (all []entryBelow) {
 	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
 	if !isTenant {
 		return nil
@@ -188,16 +204,18 @@ func (c *Pages) listBlocksBelow(p *web.Person, owner string) (all []entryBelow) 
 	if owner == policy.Everybody {
 		tenants = c.backend.EachTenant
 	}
+	matches := mailaddr.NewSearch(search)
 	for t := range tenants {
 		for _, below := range append([]string{policy.TenantOwner + t.Name}, t.Domains...) {
 			if below == owner {
 				continue
 			}
-			if blocked := c.entries(below, settings.Block, nil); len(blocked) > 0 && c.rights.Over(p, below) != web.Nobody {
+			blocked := slices.DeleteFunc(c.entries(below, settings.Block, nil), func(e entry) bool { return !matches(e.Entry) })
+			if len(blocked) > 0 && c.rights.Over(p, below) != web.Nobody {
 				for _, e := range blocked[:min(len(blocked), mostBelow)] {
 					all = append(all, entryBelow{e, below})
 				}
-				slices.SortStableFunc(all, func(a, b entryBelow) int { return b.Time.Compare(a.Time) })
+				slices.SortStableFunc(all, func(a, b entryBelow) int { return newestFirst(a.entry, b.entry) })
 				all = all[:min(len(all), mostBelow)]
 			}
 		}

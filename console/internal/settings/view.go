@@ -16,14 +16,14 @@ import (
 
 // An entryTable is one of the two lists.
 type entryTable struct {
-	Name, Field string
-	All         []entry
-	MayChange   bool
-	View        *view
+	listPart[entry]
+	Name      string
+	MayChange bool
+	View      *view
 }
 
-func (v *view) Entries(name, field string, all []entry) entryTable {
-	return entryTable{name, field, all, v.Data.(*listPage).MayChange, v}
+func (v *view) Entries(name, kind string, all []entry) entryTable {
+	return entryTable{v.PartOf(kind, all), name, v.Data.(*listPage).MayChange, v}
 }
 
 // Sections returns the tabs of an owner's settings.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/parse/mailquery"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/tenure"
 	"sluice/policy"
@@ -24,7 +23,6 @@ type questionPage struct {
 	More      bool              `json:"more"`
 
 	Owner     string       `json:"-"`
-	Search    string       `json:"-"`
 	MayAnswer bool         `json:"-"`
 	Returns   int          `json:"-"` // the open ones about the same address, which can be answered at once
 	Latest    time.Time    `json:"-"` // of these
@@ -65,10 +63,10 @@ func (c *Pages) showQuestions(q *web.Call) (any, error) {
 
 func (c *Pages) pageOfQuestions(q *web.Call, tenant, owner string) *questionPage {
 	page := &questionPage{
-		Questions: []tenure.Question{}, Owner: owner, Search: mailquery.TrimQuestion(q.URL.Query().Get("q")),
+		Questions: []tenure.Question{}, Owner: owner,
 		MayAnswer: c.rights.Over(q.Who, owner) >= web.Admin,
 	}
-	search := strings.ToLower(page.Search)
+	search := strings.ToLower(q.Search())
 	for _, one := range c.listQuestions(tenant) {
 		if one.Answer == "" {
 			page.Open++

@@ -23,6 +23,8 @@ type AfterBlock struct {
 	Incomplete bool  `json:"incomplete,omitempty"`
 	// Unproven are the entries that were taken from a message which may have forged them.
 	Unproven []string `json:"unproven,omitempty"`
+	// Path is that of the lists that have the first block. They take OverruleField.
+	Path string `json:"-"`
 
 	blocks []remedy.Block
 }
@@ -51,6 +53,7 @@ func (c *Gate) checkBlocks(q *Call, blocks []remedy.Block) *AfterBlock {
 	sees := func(owner string) bool { return !IsMailbox(owner) || rights.Over(q.Who, owner) != Nobody }
 	found := c.backend.Adviser().FindGaps(q.Context(), blocks, sees, c.listAliases)
 	after := &AfterBlock{StillGets: []Gap{}, More: found.More, Incomplete: found.Incomplete, blocks: blocks}
+	after.Path = q.KeepPlace(OwnerPath("/lists", blocks[0].Owner))
 	for _, g := range found.Listed {
 		one := Gap{Gap: g, Removable: g.Source == remedy.InConsole && !g.Conditional && rights.MaySet(q.Who, g.Owner, settings.Allow)}
 		switch closing := found.Closings[g]; {
@@ -307,6 +310,3 @@ func (a *AfterBlock) Question() string {
 	text, _ := json.Marshal(a.blocks[:min(len(a.blocks), remedy.MostBlocks)]) // they are texts and numbers
 	return string(text)
 }
-
-// Path returns the path of the lists that have the first block. They take OverruleField.
-func (a *AfterBlock) Path() string { return OwnerPath("/lists", a.blocks[0].Owner) }

@@ -190,6 +190,7 @@ func (c *Gate) savePermitted(q *Call, changes []settings.Change, list *ListEdit)
 		return ErrOursNotSaved
 	}
 	c.setup.Resolver.Refresh()
+	q.Saved = changes
 	if i := slices.IndexFunc(saved, func(one audit.Change) bool { return !IsFinal(one.Kind) }); i >= 0 {
 		q.UndoTime = saved[i].Saved.Format(time.RFC3339Nano)
 	}

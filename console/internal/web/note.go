@@ -119,7 +119,7 @@ func SayAllowed(entries []string) string {
 
 // NoteOfLists describes the change of an owner's lists that a request has saved. Blocks are left to AddBlock.
 func (c *Gate) NoteOfLists(q *Call, owner string, add, remove Listing) Note {
-	n := Note{Head: c.SavedFor(q, owner), UndoTime: q.UndoTime, UndoPath: OwnerPath("/lists", owner)}
+	n := Note{Head: c.SavedFor(q, owner), UndoTime: q.UndoTime, UndoPath: q.KeepPlace(OwnerPath("/lists", owner))}
 	switch removed := slices.Concat(remove.Allow, remove.Block); {
 	case len(add.Allow) > 0:
 		n.Text = SayAllowed(add.Allow)

@@ -159,6 +159,11 @@ func (v *View) Older(next string) string {
 	return v.Call.URL.Path + "?" + fields.Encode()
 }
 
+// Finder returns the data of the template "find".
+func (v *View) Finder(label, example string) any {
+	return struct{ Label, Example, Search string }{label, example, v.Call.Search()}
+}
+
 func NameSilentPods(pods []tracking.Pod) (names []string) {
 	for _, p := range pods {
 		if !p.OK {

@@ -74,6 +74,15 @@ func Fold(text string) string {
 	return Lower(text)
 }
 
+// NewSearch returns a function that reports whether a text in lower case has what somebody has typed.
+func NewSearch(typed string) func(text string) bool {
+	typed = strings.ToLower(typed)
+	folded := Fold(typed) // for a domain in U-labels
+	return func(text string) bool {
+		return strings.Contains(text, typed) || folded != typed && strings.Contains(text, folded)
+	}
+}
+
 // Key returns an address whose local part has no quotes in the form of policy.Mailbox.AppendTo. Text
 // without an at sign is returned in lower case.
 func Key(address string) string {

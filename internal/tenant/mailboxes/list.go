@@ -86,10 +86,7 @@ func (l List) Has(address string) bool {
 func (l List) Page(from, search string, limit int) (page []Mailbox, next string) {
 	x, page := l.Index, []Mailbox{}
 	search = strings.ToLower(search)
-	folded := mailaddr.Fold(search) // for a domain in U-labels
-	matches := func(address string) bool {
-		return strings.Contains(address, search) || folded != search && strings.Contains(address, folded)
-	}
+	matches := mailaddr.NewSearch(search)
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 	l.each(from, func(address string) bool {
