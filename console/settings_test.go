@@ -2,6 +2,7 @@ package console
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"os"
 	"regexp"
@@ -196,5 +197,24 @@ func TestSavedInMemoryAlone(t *testing.T) {
 		if !strings.Contains(page, "This lasts until") || strings.Contains(page, "under stores") != c.stores {
 			t.Errorf("%s reads %s", c.role, page)
 		}
+	}
+}
+
+func TestSaveCostsNothingForEachMailbox(t *testing.T) {
+	measure := func(mailboxes int) float64 {
+		w := newWorld(t)
+		var changes []settings.Change
+		for i := range mailboxes {
+			changes = append(changes, listed(fmt.Sprintf("u%d@school.test", i), settings.Block, "x.test"))
+		}
+		w.save("it@school.test", changes...)
+		it, tag := w.as("user", "it@school.test"), 1.0
+		return testing.AllocsPerRun(3, func() {
+			tag += 0.5
+			wantTexts(t, text(it.press("/settings/tenant:school?section=spam", "tag", fmt.Sprint(tag))), []string{"Saved for"})
+		})
+	}
+	if few, many := measure(10), measure(5000); many > few+2500 {
+		t.Errorf("a threshold takes %.0f allocations with 10 mailboxes, and %.0f with 5,000", few, many)
 	}
 }

@@ -110,9 +110,16 @@ func (x *belowIndex) add(above, owner string) {
 
 // of returns the owners that were noted for a tenant or a domain, sorted.
 func (x *belowIndex) of(above string) []string {
+	all := x.unsorted(above)
+	slices.Sort(all)
+	return all
+}
+
+// unsorted is of in any order. Sorting a domain's 50,000 mailboxes takes 20 ms.
+func (x *belowIndex) unsorted(above string) []string {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	return slices.Sorted(maps.Keys(x.owners[above]))
+	return slices.AppendSeq(slices.Grow([]string(nil), len(x.owners[above])), maps.Keys(x.owners[above]))
 }
 
 // clearBelow returns the further changes that follow if changes add or remove tenants, domains and aliases, or sign somebody out,

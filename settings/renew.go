@@ -240,7 +240,7 @@ func (b *Book) newRegion(v *view, names []string, routes bool) *region {
 
 func (b *Book) addDomain(r *region, domain, tenant string) {
 	r.domains[domain], r.owners[domain] = tenant, true
-	below := b.below.of(domain)
+	below := b.below.unsorted(domain)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, owner := range below {

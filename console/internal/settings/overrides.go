@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"iter"
 	"slices"
 
 	"sluice/console/internal/web"
@@ -16,11 +17,11 @@ const mostOverriding = 6
 // warnOfOwnValues tells the visitor of a form which lower levels do not get what he has saved for an owner.
 func (c *Pages) warnOfOwnValues(q *web.Call, owner string, changes []settings.Change) {
 	changes = slices.DeleteFunc(slices.Clone(changes), func(change settings.Change) bool { return !isOverridable(change) })
-	if q.JSON || len(changes) == 0 {
+	if q.JSON || len(changes) == 0 || web.IsMailbox(owner) {
 		return
 	}
 	var names []string
-	for lower := range c.backend.Adviser().OwnersBelow(q.Context(), owner) {
+	for lower := range c.backend.Adviser().OwnersBelow(q.Context(), owner, c.listChoosers(changes)) {
 		overrides := func(change settings.Change) bool { return c.hasOwnValue(lower, change) }
 		if lower == owner || !slices.ContainsFunc(changes, overrides) || c.rights.Over(q.Who, lower) < web.Admin {
 			continue
@@ -37,6 +38,26 @@ func (c *Pages) warnOfOwnValues(q *web.Call, owner string, changes []settings.Ch
 	}
 	if len(names) > 0 {
 		q.Once.Warnings = append(q.Once.Warnings, "These have a value of their own, which comes first: "+web.NameFirst(names)+".")
+	}
+}
+
+// listChoosers yields the owners who have chosen a digest, a language or a sensitivity, if some changes set that. The
+// policy lists a mailbox for any other value of its own, but not for these.
+func (c *Pages) listChoosers(changes []settings.Change) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, change := range changes {
+			kind := change.Kind
+			if kind == settings.Key && change.Name == "sensitivity" {
+				kind = settings.Sensitivity
+			} else if kind != settings.Digest && kind != settings.Language {
+				continue
+			}
+			for r := range c.kinds.All(kind) {
+				if !yield(r.Owner) {
+					return
+				}
+			}
+		}
 	}
 }
 

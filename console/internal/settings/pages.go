@@ -20,6 +20,7 @@ type Pages struct {
 	backend     backend.Site[web.Tenant, web.DNSRecord]
 	quarantines backend.Holder
 	Book        web.Records
+	kinds       web.KindLister
 	Mail        web.Mail
 	reports     *reports.Pages
 	held        *heldmail.Pages
@@ -29,7 +30,7 @@ type Pages struct {
 func New(from *web.Core, reportPages *reports.Pages, held *heldmail.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
-		Site: from.Config.Site, backend: from.Backend, quarantines: from.Quarantines, Book: from.Config.Book, Mail: from.Config.Mail, reports: reportPages, held: held,
+		Site: from.Config.Site, backend: from.Backend, quarantines: from.Quarantines, Book: from.Config.Book, kinds: from.Kinds, Mail: from.Config.Mail, reports: reportPages, held: held,
 	}
 }
 

@@ -16,6 +16,7 @@ func TestSaveNamesLowerLevelsWithTheirOwnValue(t *testing.T) {
 		for _, request := range []string{
 			`b.test {"thresholds": {"tag": 5}}`, `kim@a.test {"sensitivity": "relaxed", "digest": {"at": ["07:00"]}}`,
 			`tenant:y {"thresholds": {"tag": 5}}`, `bob@y.test {"subject_mark": "[y]"}`, `jo@a.test {"thresholds": {"reject": 30}}`,
+			`lea@a.test {"language": "it"}`, `eve@y.test {"language": "it", "sensitivity": "strict"}`,
 		} {
 			l.must(operatorToken, "PATCH /settings/"+request, nil)
 		}
@@ -33,7 +34,7 @@ func TestSaveNamesLowerLevelsWithTheirOwnValue(t *testing.T) {
 		want(it, spam, "subject_mark=[x]", beaAt)
 		want(it, "/settings/tenant:x/advanced", "sensitivity=strict", kim)
 		want(it, digest, "digest=09:00", kim)
-		want(it, digest, "language=fr", beaAt)
+		want(it, digest, "language=fr", beaAt+", lea@a.test")
 		link, _ := l.anyPod().console.SignInLink("operator", "")
 		want(l.anyPod().open(link), "/rules/tenant:", "setting=attachments&default=true&ban.extensions=img", "x")
 
