@@ -60,7 +60,7 @@ func mayJoin(in *policy.Snapshot, c Change) bool {
 
 // listRemoved returns the mailboxes of a domain that were removed from the list, and so are not joined to main, sorted.
 func (p people) listRemoved(in *policy.Snapshot, domain, main string) (all []routing.Join) {
-	for _, address := range slices.Sorted(maps.Keys(p.recordsWithin([]string{domain}))) {
+	for _, address := range slices.Compact(slices.Sorted(slices.Values(p.ownersWithin([]string{domain})))) {
 		if m := parseMailbox(address); p.StaysApart(in.TenantOf(domain), m) && in.Person(m) == m {
 			all = append(all, routing.Join{Step: routing.StaysApart, Address: address, Mailbox: string(policy.Mailbox{Local: m.Local, Domain: main}.AppendAddress(nil))})
 		}

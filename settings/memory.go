@@ -137,6 +137,15 @@ func (m *memory) digests() (all [shardCount]uint64) {
 	return all
 }
 
+func (m *memory) countOwners() (n int) {
+	for i := range m {
+		m[i].mu.RLock()
+		n += len(m[i].owners)
+		m[i].mu.RUnlock()
+	}
+	return n
+}
+
 // A group is the owner in a shard who has changed last, or all others in it. So the latest changes are found
 // without reading the many old records beside them.
 type group struct {

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"iter"
-	"maps"
 	"net/netip"
+	"slices"
 
 	"sluice/policy"
 )
@@ -65,11 +65,11 @@ func (p people) compare(records packed, since int64, sought *policy.OriginSought
 	return sensitivity
 }
 
-// OwnersNear yields at least those owners with records that are below a tenant or a domain, in any order. It is for
-// package remedy.
+// OwnersNear yields at least those owners with records that are below a tenant or a domain, in any order. It may
+// repeat one. It is for package remedy.
 func (p people) OwnersNear(above string) iter.Seq[string] {
-	if some := p.recordsWithin([]string{above}); some != nil {
-		return maps.Keys(some)
+	if some := p.ownersWithin([]string{above}); some != nil {
+		return slices.Values(some)
 	}
 	return func(yield func(string) bool) {
 		for i := range p.memory {

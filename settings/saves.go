@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/zeebo/xxh3"
 )
 
 // A Save is what one call of Put or PutMailboxes has written. No record names it: its records have one author, one
@@ -70,22 +72,22 @@ type position struct {
 	latest  packed // the same for the latest record of its setting
 }
 
-func (p position) author() string {
-	if r, _ := p.records.next(); r.flags&hasWho != 0 {
-		return string(r.who)
-	}
-	return p.owner
+// A step is what tells whether a record belongs to a Save. It is small, as an import of mailboxes has one for each.
+type step struct {
+	version
+	author uint64    // a hash
+	shown  *position // nil: no list of changes has its kind
 }
 
 // follows reports whether two records are neighbours in one Save. The author counts because 0.12.0 left no gap while
 // its clock was behind.
-func (p position) follows(earlier position) bool {
-	return p.origin == earlier.origin && p.time == earlier.time+1 && p.author() == earlier.author()
+func (s step) follows(earlier step) bool {
+	return s.origin == earlier.origin && s.time == earlier.time+1 && s.author == earlier.author
 }
 
 // listNear returns the records that may be of one Save with some sorted times, by origin and time. It includes kinds
 // that no list of changes has, as they stand between the others.
-func (b *Book) listNear(within []string, times []int64) (near []position) {
+func (b *Book) listNear(within []string, times []int64) (near []step) {
 	since := max(times[0]-longestSave, horizon(b.now()))
 	for some := range b.groupsSince(within, &since) {
 		for owner, p := range some {
@@ -96,34 +98,48 @@ func (b *Book) listNear(within []string, times []int64) (near []position) {
 				}
 				at := r.version.time
 				if at >= since && r.kind != choiceNumber && hasBetween(times, at-longestSave, at+longestSave) { // a choice has no time of its own
-					near = append(near, position{r.version, owner, p, latest})
+					near = append(near, newStep(r, position{r.version, owner, p, latest}))
 				}
 				p = rest
 			}
 		}
 	}
-	slices.SortFunc(near, func(p, q position) int { return cmp.Or(cmp.Compare(p.origin, q.origin), cmp.Compare(p.time, q.time)) })
+	slices.SortFunc(near, func(p, q step) int { return cmp.Or(cmp.Compare(p.origin, q.origin), cmp.Compare(p.time, q.time)) })
 	return near
 }
 
-func (b *Book) newSave(f Filter, records []position) Save {
+func newStep(r record, at position) step {
+	s := step{version: r.version, author: xxh3.Hash(r.who)}
+	if r.flags&hasWho == 0 {
+		s.author = xxh3.HashString(at.owner)
+	}
+	if kindNumbered(r.kind) != nil {
+		s.shown = new(at)
+	}
+	return s
+}
+
+func (b *Book) newSave(f Filter, records []step) Save {
 	s := Save{first: records[0].version, last: records[len(records)-1].version}
-	for _, p := range records {
+	shownSince := b.newSelection(f)
+	records = slices.DeleteFunc(records, func(s step) bool { return s.shown == nil })
+	for i, record := range records {
+		p := record.shown
 		r, older := p.records.next()
-		k := kindNumbered(r.kind)
-		if k == nil {
-			continue
-		}
-		if !slices.Contains(s.Kinds, k.name) {
+		if k := kindNumbered(r.kind); !slices.Contains(s.Kinds, k.name) {
 			s.Kinds = append(s.Kinds, k.name)
 		}
-		if f.Owner != nil && !f.Owner(p.owner) {
+		held := shownSince(p.owner, r.kind)
+		if p.time < held {
 			continue
 		}
-		if held := b.shownSince(f, p.owner, r.kind); p.time >= held {
+		one := SavedRecord{Record: r.export(p.owner, older.since(held))}
+		one.Latest = one.Value
+		if !one.Stands {
 			latest, _ := p.latest.next()
-			s.Records = append(s.Records, SavedRecord{r.export(p.owner, older.since(held)), latest.export(p.owner, nil).Value})
+			one.Latest = latest.export(p.owner, nil).Value
 		}
+		s.Records = append(slices.Grow(s.Records, len(records)-i), one)
 	}
 	return s
 }

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -71,5 +72,33 @@ func TestSavesOfOthersStayApart(t *testing.T) {
 	}
 	if rest := b.Changes(Filter{Before: b.now().Add(2 * time.Microsecond), Except: both[1:]}); len(rest) != 1 || rest[0].Name != "pod.test" {
 		t.Errorf("beside the longer Save there is %+v", rest)
+	}
+}
+
+func TestChangesCostWhatTheyShow(t *testing.T) {
+	b := openStopped()
+	var changes []Change
+	for i := range 5000 {
+		changes = append(changes, allow("tenant:school", fmt.Sprintf("s%04d.test", i)))
+		entry := Change{Owner: fmt.Sprintf("u%d@school.test", i), Value: "yes"}
+		b.take(batch{}.add(entry.Owner, pack(entry, entryNumbers[0], "it", version{b.now().UnixMicro() + int64(i), 1})))
+	}
+	if err := b.Put(t.Context(), "it", changes...); err != nil {
+		t.Fatal(err)
+	}
+	asked := 0
+	f := Filter{Owner: func(string) bool { asked++; return true }, Present: true}
+	found := b.Changes(f)
+	if len(found) != 100 || found[0].Name != "s4999.test" || found[99].Name != "s4900.test" {
+		t.Fatalf("%d changes: %v", len(found), found)
+	}
+	if saves := b.Saves(f, found[0].Time); len(saves) != 2 || len(saves[0].Records)+len(saves[1].Records) != 5000 {
+		t.Errorf("%d Saves, want that of the list and that of the mailboxes", len(saves))
+	}
+	if asked != 2 {
+		t.Errorf("the filter was asked %d times about one owner's changes", asked)
+	}
+	if n := testing.AllocsPerRun(3, func() { b.Changes(f) }); n > 7500 { // most are copies of the shards' maps
+		t.Errorf("100 changes take %.0f allocations", n)
 	}
 }

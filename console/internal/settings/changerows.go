@@ -27,13 +27,13 @@ func (r changeRow) Size() int { return len(r.Lines) + r.More }
 // mostLines is how many changes a row names: 5. A search shows all that it has found.
 const mostLines = 5
 
-// groupChanges returns a row for each Save that has some of these changes, the newest first.
-func (c *Pages) groupChanges(p *web.Person, found []change, isSearch bool) (rows []changeRow) {
+// groupChanges returns a row for each Save that has some of these changes, the newest first, and those Saves.
+func (c *Pages) groupChanges(p *web.Person, found []change, isSearch bool) (rows []changeRow, saves []settings.Save) {
 	var times []time.Time
 	for _, one := range found {
 		times = append(times, one.Time)
 	}
-	saves := c.Book.Saves(c.rights.FilterChanges(p), times...)
+	saves = c.Book.Saves(c.rights.FilterChanges(p), times...)
 	for rest := slices.Clone(found); len(rest) > 0; {
 		var save settings.Save // there is none for an address that p has given up at another domain
 		if i := slices.IndexFunc(saves, func(s settings.Save) bool { return s.Has(rest[0].record) }); i >= 0 {
@@ -48,7 +48,7 @@ func (c *Pages) groupChanges(p *web.Person, found []change, isSearch bool) (rows
 		})
 		rows = append(rows, c.newChangeRow(p, save, lines, isSearch))
 	}
-	return rows
+	return rows, saves
 }
 
 func (c *Pages) newChangeRow(p *web.Person, save settings.Save, lines []change, isSearch bool) changeRow {
@@ -65,6 +65,7 @@ func (c *Pages) newChangeRow(p *web.Person, save settings.Save, lines []change, 
 		row.Time, row.Replaced = r.Time, row.Replaced || !r.Stands && !web.IsAccess(r.Kind)
 	}
 	undo, err := web.PlanUndo(save, c.setup.Now())
+	undo = slices.CompactFunc(undo, func(a, b settings.Change) bool { return a.Owner == b.Owner && web.GuardedAs(a) == web.GuardedAs(b) })
 	isBarred := func(one settings.Change) bool { return !c.rights.MaySet(p, one.Owner, web.GuardedAs(one)) }
 	row.MayUndo = err == nil && !slices.ContainsFunc(undo, isBarred)
 	return row

@@ -69,11 +69,13 @@ func (c *Pages) changesBefore(q *web.Call, before time.Time) *changePage {
 	if showsWhole && !before.IsZero() {
 		shown = judge.findShown(p, before)
 	}
+	var oldest settings.Record // that was read
 	read := func(after *change, most int) (all []change) {
 		if after != nil {
 			before = after.Time
 		}
 		for _, r := range judge.findChanges(p, q.Scope, before, most, shown) {
+			oldest = r
 			all = append(all, change{
 				Time: r.Time, Who: r.Who, Owner: r.Owner, Kind: r.Kind, Name: judge.nameOfBanned(p, r), Before: r.Before, After: r.Value,
 				record: r,
@@ -93,9 +95,10 @@ func (c *Pages) changesBefore(q *web.Call, before time.Time) *changePage {
 	})
 	page.Changes = append(page.Changes, found...)
 	if !q.JSON {
-		page.Rows = judge.groupChanges(p, found, !showsWhole)
+		page.Rows, shown = judge.groupChanges(p, found, !showsWhole)
 	}
-	if last != nil && (!showsWhole || len(judge.findChanges(p, q.Scope, last.Time, 1, judge.findShown(p, last.Time))) > 0) {
+	endsInRow := showsWhole && slices.ContainsFunc(shown, func(s settings.Save) bool { return s.Has(oldest) })
+	if last != nil && (!endsInRow || len(judge.findChanges(p, q.Scope, last.Time, 1, shown)) > 0) {
 		page.Next = last.Time.Format(time.RFC3339Nano)
 	}
 	return page

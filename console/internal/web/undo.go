@@ -37,6 +37,7 @@ func PlanUndo(s settings.Save, now time.Time) (changes []settings.Change, _ erro
 		}
 	}
 	stands := slices.ContainsFunc(s.Records, func(r settings.SavedRecord) bool { return r.Stands && !IsFinal(r.Kind) })
+	changes = make([]settings.Change, 0, len(s.Records))
 	for _, r := range s.Records {
 		if IsFinal(r.Kind) {
 			continue
