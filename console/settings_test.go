@@ -208,10 +208,10 @@ func TestSaveCostsNothingForEachMailbox(t *testing.T) {
 			changes = append(changes, listed(fmt.Sprintf("u%d@school.test", i), settings.Block, "x.test"))
 		}
 		w.save("it@school.test", changes...)
-		it, tag := w.as("user", "it@school.test"), 1.0
+		operator, tag := w.as("operator", ""), 1.0
 		return testing.AllocsPerRun(3, func() {
 			tag += 0.5
-			wantTexts(t, text(it.press("/settings/tenant:school?section=spam", "tag", fmt.Sprint(tag))), []string{"Saved for"})
+			wantTexts(t, text(operator.press("/settings/tenant:?section=spam", "tag", fmt.Sprint(tag))), []string{"Saved for"})
 		})
 	}
 	if few, many := measure(10), measure(5000); many > few+2500 {
