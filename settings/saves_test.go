@@ -102,3 +102,20 @@ func TestChangesCostWhatTheyShow(t *testing.T) {
 		t.Errorf("100 changes take %.0f allocations", n)
 	}
 }
+
+func TestPutCopiesNoOtherRecord(t *testing.T) {
+	b := openStopped()
+	var changes []Change
+	for i := range 5000 {
+		changes = append(changes, allow("tenant:school", fmt.Sprintf("s%04d.test", i)))
+	}
+	put := func(changes ...Change) {
+		if err := b.Put(t.Context(), "it", changes...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	put(changes...)
+	if n := testing.AllocsPerRun(3, func() { put(changes[2500]) }); n > 500 {
+		t.Errorf("one change takes %.0f allocations", n)
+	}
+}

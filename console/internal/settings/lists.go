@@ -273,6 +273,9 @@ func (c *Pages) checkRoom(owner string, in *listRequest) error {
 	if err := imports.AdmitCount(len(add)+len(remove), addrlist.Senders); err != nil {
 		return err
 	}
+	if len(add) == 0 {
+		return nil
+	}
 	had := slices.Concat(c.setup.Names(owner, settings.Allow), c.setup.Names(owner, settings.Block))
 	if len(had)+len(add) <= imports.MaxEntries {
 		return nil
