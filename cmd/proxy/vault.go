@@ -203,16 +203,15 @@ func (c *vaultEraseCommand) eraseTenant(a *app) error {
 }
 
 // request is api for an erasure. Meanwhile a terminal shows how many messages the pod has examined.
-func (c *vaultEraseCommand) request(a *app, label, method, path string, value any) (_ string, err error) {
-	if c.Config != "" { // so that the file is read once
-		if c.Admin, err = c.address(a); err != nil {
-			return "", err
-		}
+func (c *vaultEraseCommand) request(a *app, label, method, path string, value any) (string, error) {
+	address, err := c.address(a)
+	if err != nil {
+		return "", err
 	}
 	if scan.IsTerminal(a.stderr) {
 		progress := scan.NewProgress(a.stderr, label)
 		defer progress.Erase()
-		stop := watchExamined(*a, adminFlags{Admin: c.Admin}, func(n int) { progress.Add(n, 0) })
+		stop := watchExamined(*a, adminFlags{Admin: address}, func(n int) { progress.Add(n, 0) })
 		defer stop()
 	}
 	return c.api(a, method, path, holderValues(c.Holder), nil, value)

@@ -47,7 +47,7 @@ func (s *search) keepTransaction(ctx context.Context, candidates []candidate) ([
 		e, err := s.vault.Load(ctx, Entry{ID: n.id(), has: s.vault.maskAll()})
 		switch {
 		case err != nil:
-			if err = s.add(ctx, examined{err: err}); err != nil {
+			if err = s.add(ctx, examined{}, err); err != nil {
 				return nil, err
 			}
 		case e.Card.Tracking == s.Tracking:
