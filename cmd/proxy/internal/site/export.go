@@ -97,16 +97,11 @@ func (s *Site) Export(tenant string, at func(owner string) console.Values) (stri
 	s.Refresh()
 	e := &exporter{Site: s, at: at, index: s.tenantIndex(), file: map[string]section{}, out: map[string]section{}}
 	changed := map[string]map[string][]settings.Record{} // by owner and kind
-	for _, kind := range settings.Kinds() {
-		if !IsExported(kind) {
-			continue
+	for r := range s.book.Select(IsExported) {
+		if changed[r.Owner] == nil {
+			changed[r.Owner] = map[string][]settings.Record{}
 		}
-		for r := range s.book.All(kind) {
-			if changed[r.Owner] == nil {
-				changed[r.Owner] = map[string][]settings.Record{}
-			}
-			changed[r.Owner][kind] = append(changed[r.Owner][kind], r)
-		}
+		changed[r.Owner][r.Kind] = append(changed[r.Owner][r.Kind], r)
 	}
 	s.moveJoined(changed)
 	depth := func(owner string) int { return len(policy.Levels(owner, "any")) } // as policy lays them
