@@ -119,6 +119,24 @@ func TestExportWaitsForASlowReader(t *testing.T) {
 	})
 }
 
+// Over a slow link, reads that run side by side all end late.
+func TestExportOutlastsASlowLink(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		_, want := w.putCopies(2, 2*pieceSize)
+		for _, s := range w.all {
+			s.Set(func(ctx context.Context, op, name string) error {
+				if op != "get" {
+					return nil
+				}
+				return storetest.Slow(4*requestTime)(ctx, op, name)
+			})
+		}
+		var mbox strings.Builder
+		_, err := w.Export(w.ctx, &mbox, w.Walk(w.ctx, annsCopies), nil, func(int64) {})
+		w.want("export", []any{err, mbox.String() == want}, []any{nil, true})
+	})
+}
+
 func TestExportReadsPiecesAhead(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		const pieces = objectsAtOnce + 3

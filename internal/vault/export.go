@@ -71,7 +71,7 @@ func exportEach[T any](opened iter.Seq2[T, error], done func(int64), write func(
 // openVerified opens a message and verifies all its pieces, as half a message cannot be taken back from an mbox. It
 // keeps only the first. Each of the others takes a place in verifying while it is read.
 func (v *Vault) openVerified(ctx context.Context, e Entry, verifying chan struct{}) (*message, error) {
-	m, err := v.openMessage(ctx, e)
+	m, err := v.openMessage(ctx, e, sharedTime)
 	if err != nil {
 		return nil, err
 	}

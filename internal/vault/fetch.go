@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -22,6 +23,8 @@ type wanted struct {
 	path  string
 	first int       // so many octets; 0: all
 	has   storeMask // stores that are known to have it
+	// wait is how long the read may take; 0: requestTime.
+	wait time.Duration
 	// accept returns an error for a copy that is of no use. Then it gets another store's.
 	accept func(data []byte) error
 }
@@ -36,7 +39,7 @@ type fetched struct {
 // fetch passes an object to accept, from the first store that returns a usable copy. Without one, it returns
 // accept's error, or ErrTooFew if a store that has failed may have one, or else ErrNone.
 func (v *Vault) fetch(ctx context.Context, w wanted) error {
-	reads, cancel := context.WithTimeout(ctx, requestTime)
+	reads, cancel := context.WithTimeout(ctx, cmp.Or(w.wait, requestTime))
 	defer cancel()
 	answers := make(chan fetched, len(v.stores)) // room for all: a late one can still exit
 	order := v.orderStores(w.has)

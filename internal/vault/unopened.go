@@ -70,7 +70,7 @@ type storedObject struct {
 
 func (v *Vault) readObject(ctx context.Context, l listed) (storedObject, error) {
 	o := storedObject{path: l.path}
-	err := v.fetch(ctx, wanted{path: l.path, has: l.has, accept: func(data []byte) error {
+	err := v.fetch(ctx, wanted{path: l.path, has: l.has, wait: sharedTime, accept: func(data []byte) error {
 		o.content = data
 		return nil
 	}})
