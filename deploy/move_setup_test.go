@@ -137,7 +137,8 @@ func (w *week) refuseWayBack() {
 	out, _ := w.try(leave, "")
 	w.want(out, "senders wait")
 	w.want(w.run(showPostfixFiles), before)
-	w.run("postconf -MX 192.0.2.77:2587/inet; systemctl reset-failed; systemctl restart postfix; systemctl enable --now sluice")
+	w.want(w.run("systemctl is-enabled sluice; systemctl is-active sluice"), "enabled\nactive")
+	w.run("postconf -MX 192.0.2.77:2587/inet; systemctl reset-failed; systemctl restart postfix")
 	w.run("sed 's/shadow: false/shadow: true/' edited > /etc/sluice/sluice.yaml; sluice reload") // so that no copy of one text is taken for spam
 }
 

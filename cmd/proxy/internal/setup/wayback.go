@@ -128,19 +128,38 @@ func (w *WayBack) Apply(ctx context.Context, readLoad func() (Load, error), quar
 	return nil
 }
 
-// run leaves Postfix's files as they were if it fails, so that the next run finds all of its steps again.
+// run leaves Postfix's files and Sluice's units as they were if it fails. So mail flows as before, and the next run finds
+// all of its steps again.
 func (w *WayBack) run(ctx context.Context) error {
 	if len(w.stop)+len(w.undo) > 0 {
 		defer w.postfix.dropKeptFiles(w.host)
 		if err := w.postfix.keepFiles(w.host); err != nil {
 			return fmt.Errorf("setup could not undo its changes to Postfix (%w), so run these commands yourself. Nothing was changed", err)
 		}
+		restart := w.listRestart(ctx)
 		if err := w.host.runInShell(ctx, slices.Concat(w.stop, w.undo)); err != nil {
-			return errors.Join(err, w.postfix.putFilesBack(w.host),
-				errors.New("port 25 may be closed, so senders wait. Fix the cause, and take the way back again; or restart Postfix, and enable and start Sluice"))
+			postfix := w.postfix.putBack(ctx, w.host) // first, as it may have taken port 25
+			if failed := w.host.runInShell(ctx, restart); failed != nil {
+				return fmt.Errorf("%w\n%s Sluice does not start again, so senders wait: %w", err, postfix, failed)
+			}
+			return fmt.Errorf("%w\n%s Sluice is as it was. Fix the cause, and take the way back again", err, postfix)
 		}
 	}
 	return w.host.runInShell(ctx, w.junk)
+}
+
+// listRestart returns the commands that enable and start those of Sluice's units that are so now. Sockets come first, as
+// they cannot start while their service runs.
+func (w *WayBack) listRestart(ctx context.Context) (commands []string) {
+	for _, unit := range []string{"sluice.socket", "sluice-acme.socket", "sluice-console.socket", "sluice.service"} {
+		if systemctl(ctx, w.host, "is-enabled", "--quiet", unit) == nil {
+			commands = append(commands, "systemctl enable "+unit)
+		}
+		if systemctl(ctx, w.host, "is-active", "--quiet", unit) == nil {
+			commands = append(commands, "systemctl start "+unit)
+		}
+	}
+	return commands
 }
 
 // check fails if the commands would lose mail, or if setup should not run them.

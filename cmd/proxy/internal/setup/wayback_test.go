@@ -126,3 +126,22 @@ func TestWayBackEndsWhatIsLeft(t *testing.T) {
 		})
 	}
 }
+
+func TestFailedWayBackStartsSluiceAgain(t *testing.T) {
+	h := newHost(t)
+	h.movePostfix(h.server)
+	h.mustSetup(Answers{Domains: []string{"y.test"}, Store: storeNothing}, true, "")
+	h.outputs["systemctl is-active"], h.outputs["systemctl is-enabled"] = "active", "enabled"
+	h.outputs["systemctl is-active --quiet sluice-acme"], h.outputs["systemctl is-enabled --quiet sluice-acme"] = "!inactive", "!disabled"
+	h.outputs["sh -c PATH=$PATH:/usr/sbin\npostconf"] = "!no space left"
+	way := h.findWayBack()
+	way.MovePostfix = true
+	readLoad := func() (Load, error) { return Load{Routes: []*policy.Route{routeTo("y.test", h.server)}}, nil }
+	err := way.Apply(t.Context(), readLoad, "", nil, new(strings.Builder))
+	wantWords(t, fmt.Sprint(err), "no space left", "Sluice is as it was")
+	_, afterwards, _ := strings.Cut(strings.Join(h.listScripts(), "\n"), restartPostfix)
+	wantWords(t, afterwards, "enable sluice.socket", "start sluice.socket", "start sluice-console.socket", "enable sluice.service", "start sluice.service")
+	if strings.Contains(afterwards, "acme") {
+		t.Errorf("it ran:\n%s", afterwards)
+	}
+}
