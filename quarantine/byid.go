@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -32,7 +33,7 @@ func (d *Desk) listByID(ctx context.Context, q Query) (Page, error) {
 
 // listAttempt returns what is held for the recipients of the attempt that Query.ID names.
 func (d *Desk) listAttempt(ctx context.Context, q Query) (p Page, err error) {
-	found, err := d.findAttempt(ctx, q.Owners, strings.ToUpper(q.ID))
+	found, began, err := d.findAttempt(ctx, q.Owners, strings.ToUpper(q.ID))
 	if err != nil {
 		return Page{}, fmt.Errorf("search the history: %w", err)
 	}
@@ -43,9 +44,6 @@ func (d *Desk) listAttempt(ctx context.Context, q Query) (p Page, err error) {
 	}
 	o := &found.Mail[0]
 	q.ID, q.Mail = "", o.ID
-	if len(o.To) == 1 && !o.IsHashed() {
-		q.Rcpt = cmp.Or(q.Rcpt, tracking.QuoteAddress(o.To[0].Address))
-	}
 	keys, verdicts := map[uint64]bool{}, map[string]bool{}
 	for place, to := range o.To {
 		verdicts[cmp.Or(to.Verdict, o.Verdict)] = true
@@ -54,7 +52,11 @@ func (d *Desk) listAttempt(ctx context.Context, q Query) (p Page, err error) {
 		}
 	}
 	if len(keys) > 0 {
-		if p, err = d.listTracked(ctx, q); err != nil {
+		tracked := q
+		if len(o.To) == 1 { // these rows follow today's aliases, whereas those of the vault stay where they were filed
+			tracked.Rcpt = cmp.Or(q.Rcpt, tracking.QuoteAddress(o.To[0].Address))
+		}
+		if p, err = d.listTracked(ctx, tracked); err != nil {
 			return Page{}, err
 		}
 		p.Held = slices.DeleteFunc(p.Held, func(h Held) bool { return !keys[h.key()] })
@@ -65,7 +67,13 @@ func (d *Desk) listAttempt(ctx context.Context, q Query) (p Page, err error) {
 	if d.Vault == nil || !verdicts["quarantined"] && !verdicts["spooled"] {
 		return p, nil
 	}
-	q.Since = later(q.Since, o.Time.Add(-time.Hour)) // the two times differ
+	// It began after the transaction before it in its session. If that is not found, only more cards are read.
+	if n, _ := strconv.Atoi(strings.TrimPrefix(o.ID, o.Session+".")); n > 1 {
+		if before, _, _ := d.findAttempt(ctx, q.Owners, fmt.Sprint(o.Session, ".", n-1)); len(before.Mail) > 0 {
+			began = before.Mail[0].Time.Truncate(time.Second) // as the times of entries are
+		}
+	}
+	q.Since = later(q.Since, began)
 	// Spooled mail is held only when it has failed, perhaps days later.
 	if !verdicts["spooled"] {
 		q.ended = o.Time.Add(time.Millisecond) // the history rounds down
@@ -76,12 +84,13 @@ func (d *Desk) listAttempt(ctx context.Context, q Query) (p Page, err error) {
 	return p, err
 }
 
-// findAttempt searches the history for an id, at the time that it names.
-func (d *Desk) findAttempt(ctx context.Context, owners []string, id string) (tracking.Result, error) {
+// findAttempt searches the history for an id, from the minute in which its session began.
+func (d *Desk) findAttempt(ctx context.Context, owners []string, id string) (found tracking.Result, began time.Time, err error) {
 	session, _ := sessionid.Parse(id) // what is no id is found at no time
 	latest := d.Now().Add(time.Hour)  // another pod's clock may be ahead
-	for began := range sessionid.Times(session, time.Time{}, latest) {
-		return d.Mail.Search(ctx, tracking.Query{Owners: owners, IDs: []string{id}, Since: began, Until: began.Add(longestSession), Limit: 1})
+	for began = range sessionid.Times(session, time.Time{}, latest) {
+		break
 	}
-	return tracking.Result{}, nil
+	found, err = d.Mail.Search(ctx, tracking.Query{Owners: owners, IDs: []string{id}, Since: began, Until: began.Add(longestSession), Limit: 1})
+	return found, began, err
 }

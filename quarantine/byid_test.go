@@ -85,7 +85,7 @@ func TestIDReadsOnlyItsMessage(t *testing.T) {
 			reads int
 			want  []string
 		}{
-			{long, 1, []string{ann}}, {short, 3, []string{ann, tom}}, {strings.ToLower(short), 3, []string{ann, tom}},
+			{long, 1, []string{ann}}, {short, 2, []string{ann, tom}}, {strings.ToLower(short), 2, []string{ann, tom}},
 			{long + "0", 0, nil}, {long[1:], 0, nil}, {short + "0", 0, nil}, {short[:13], 0, nil}, {".", 0, nil}, {delivered, 0, nil},
 		} {
 			before := w.store.Requests("get")
@@ -94,6 +94,67 @@ func TestIDReadsOnlyItsMessage(t *testing.T) {
 				t.Errorf("%s among %d: %d reads, want %d", c.id, 2*others, reads, c.reads)
 			}
 		}
+	}
+}
+
+func TestIDAfterAnAliasHasMoved(t *testing.T) {
+	w := newVaulted(t)
+	id := w.arrive("quarantined", "", "office@school.test") // which is Ann's by now
+	w.keepFor(id, tom)
+	w.wantRows(w.start(), id, tom)
+}
+
+func TestIDOfASlowTransaction(t *testing.T) {
+	w := newVaulted(t)
+	id := w.nextID()
+	w.keepFor(id, ann, tom)
+	for range 100 {
+		w.clock = w.clock.Add(time.Second)
+		w.keepFor(w.arrive("quarantined", "", ann), ann)
+	}
+	w.clock = w.clock.Add(time.Second)
+	w.ring.Add(&tracking.Outcome{ID: id, Time: w.clock, Tenant: "school", Verdict: "quarantined", To: []tracking.Recipient{{Address: ann}, {Address: tom}}})
+	w.wantRows(w.start(), id, ann, tom)
+}
+
+func TestIDsOfOneSession(t *testing.T) {
+	w := newVaulted(t)
+	session := strings.TrimSuffix(w.nextID(), "1")
+	for serial := 1; serial <= 5; serial++ {
+		id := fmt.Sprint(session, serial)
+		w.clock = w.clock.Add(300 * time.Millisecond)
+		w.keepFor(id, ann)
+		w.ring.Add(&tracking.Outcome{ID: id, Time: w.clock, Tenant: "school", Verdict: "quarantined", To: []tracking.Recipient{{Address: ann}}})
+		w.wantRows(w.start(), id, ann)
+	}
+}
+
+func TestIDOfADeletedMessage(t *testing.T) {
+	w := newVaulted(t)
+	fill := func(n int) {
+		for range n {
+			w.keepFor(w.arrive("quarantined", "", ann), ann)
+		}
+		w.clock = w.clock.Add(time.Second)
+	}
+	fill(100)
+	w.clock = w.clock.Add(time.Minute)
+	fill(70)
+	w.clock = w.clock.Add(time.Second)
+	deleted := w.arrive("quarantined", "", ann)
+	w.clock = w.clock.Add(time.Second)
+	fill(100)
+	before := w.store.Requests("get")
+	w.wantRows(w.start(), deleted)
+	if reads := w.store.Requests("get") - before; reads != 70 {
+		t.Errorf("%d reads, want the 70 of its session's time", reads)
+	}
+	second := strings.TrimSuffix(deleted, "1") + "2"
+	w.ring.Add(&tracking.Outcome{ID: second, Time: w.clock, Tenant: "school", Verdict: "quarantined", To: []tracking.Recipient{{Address: ann}}})
+	before = w.store.Requests("get")
+	w.wantRows(w.start(), second)
+	if reads := w.store.Requests("get") - before; reads != 100 {
+		t.Errorf("%d reads, want the 100 since the transaction before it", reads)
 	}
 }
 

@@ -83,7 +83,7 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 	}
 	ask := vault.Query{Shelf: vault.Shelf(q.Shelf), Since: q.Since, Until: q.Until, Next: next, Limit: size, ID: q.ID}
 	if !q.ended.IsZero() {
-		ask.Tracking, ask.Until = q.Mail, q.ended
+		ask.OneMessage, ask.Until = true, q.ended
 	}
 	mailbox := d.onlyMailbox(&q)
 	ask.Scope = d.scopeOfOwners(q.Owners)
@@ -123,7 +123,7 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 		return Page{}, fmt.Errorf("list the vault: %w", err)
 	}
 	p := Page{Next: found.Next, Sealed: found.OtherKey, Unreadable: found.KeyMissing + found.Damaged}
-	p.Incomplete = p.Unreadable > 0 || found.Unsure
+	p.Incomplete = p.Unreadable > 0
 	for _, e := range found.Entries {
 		if h, _ := d.stored(e); q.admits(&h) && d.isListed(&h) {
 			p.Held = append(p.Held, h)

@@ -1,17 +1,14 @@
 package vault
 
 import (
-	"cmp"
 	"context"
-	"slices"
-	"strconv"
-	"strings"
+	"errors"
+	"fmt"
 	"time"
 )
 
-// maxTried is how many cards List reads in search of a transaction: 64. If that many messages are nearer to its end
-// than its own, or its own is gone, the page is Unsure.
-const maxTried = 64
+// errComplete ends a search that has passed the last entry of its one message.
+var errComplete = errors.New("the message is complete")
 
 // fillByID makes the page of Query.ID, without a list of days.
 func (s *search) fillByID(ctx context.Context) error {
@@ -26,43 +23,32 @@ func (s *search) fillByID(ctx context.Context) error {
 	return err
 }
 
-// keepTransaction returns the candidates of Query.Tracking. Only a card names its transaction, but the entries of one
-// message share the ID in their names. So it reads one card of each message, those nearest to Until first.
-func (s *search) keepTransaction(ctx context.Context, candidates []candidate) ([]candidate, error) {
-	names := make([]name, len(candidates))
-	for i, c := range candidates {
-		names[i], _ = parseID(c.entry.ID) // it was made of a name
+// fillWithMessage makes the page of Query.OneMessage. Most messages are a moment before Until, so it looks there first.
+// But a message with pieces has the microsecond of the first, and can rank anywhere in its second.
+func (s *search) fillWithMessage(ctx context.Context) error {
+	since, skip := s.Since, s.Skip
+	recent := s.Until.Add(-time.Second).Truncate(time.Second)
+	if recent.After(since) {
+		s.Since = recent
 	}
-	slices.SortFunc(names, func(a, b name) int { return cmp.Compare(a.distance(s.Until), b.distance(s.Until)) })
-	other := ""
-	for _, n := range names {
-		if s.message != "" || n.message == other {
-			continue
-		}
-		if s.tried == maxTried {
-			s.page.Unsure = true
-			break
-		}
-		s.tried++
-		e, err := s.vault.Load(ctx, Entry{ID: n.id(), has: s.vault.maskAll()})
-		switch {
-		case err != nil:
-			if err = s.add(ctx, examined{}, err); err != nil {
-				return nil, err
-			}
-		case e.Card.Tracking == s.Tracking:
-			s.message = n.message
-			s.Since = n.time
-		default:
-			other = n.message
-		}
+	start := fmt.Sprintf("%s-%05x", s.Until.UTC().Format(rankLayout), s.Until.Nanosecond()/1000)
+	s.before = start
+	if err := s.fillPage(ctx); err != nil || len(s.page.Entries) > 0 || s.page.Next != "" {
+		return err
 	}
-	return slices.DeleteFunc(candidates, func(c candidate) bool { return s.message == "" || !strings.Contains(c.rank, s.message) }), nil
+	s.Since, s.before = since, beyond
+	s.Skip = func(e Entry) bool {
+		isTried := !e.Time.Before(recent) && nameOf(e).rank() < start
+		return isTried || skip != nil && skip(e)
+	}
+	if s.vault.latest().Sub(s.vault.now()) > time.Minute { // entries may be dated ahead of the machine's clock
+		s.Until = time.Time{}
+	}
+	return s.fillPage(ctx)
 }
 
-// distance returns how long before or after a time an entry was written. For a message with pieces it can be a
-// second off, as its ID has the microsecond of the first piece.
-func (n name) distance(from time.Time) time.Duration {
-	micro, _ := strconv.ParseInt(n.message[:microSize], 16, 64) // parseName has checked the digits
-	return n.time.Add(time.Duration(micro) * time.Microsecond).Sub(from).Abs()
+// nameOf returns the name of an entry from a list.
+func nameOf(e Entry) name {
+	n, _ := parseID(e.ID) // it was made of a name
+	return n
 }

@@ -28,7 +28,6 @@ const (
 	keyIDSize = 4  // hexadecimal digits with which TENANT begins
 	hashSize  = 16 // hexadecimal digits of TENANT and of BOX
 	idSize    = 24 // hexadecimal digits of ID
-	microSize = 5  // those with which it begins: see newMessageID
 
 	// beyond sorts after all that can follow in a name.
 	beyond = "~"
