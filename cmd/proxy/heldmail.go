@@ -189,12 +189,14 @@ func (f *heldFlags) decide(a *app, id, act string, in heldDecision) error {
 	if err != nil {
 		return err
 	}
+	var failed []error
 	for _, h := range all {
 		in.Rcpt = h.Rcpt
 		var said quarantine.Answer
 		body, err := f.api(a, http.MethodPost, "/quarantine/"+url.PathEscape(h.ID)+"/"+act, nil, in, &said)
 		if err != nil {
-			return fmt.Errorf("%s: %w", h.Rcpt, err)
+			failed = append(failed, fmt.Errorf("%s: %w", h.Rcpt, err))
+			continue
 		}
 		if f.JSON {
 			fmt.Fprintln(a.stdout, body)
@@ -202,8 +204,8 @@ func (f *heldFlags) decide(a *app, id, act string, in heldDecision) error {
 			fmt.Fprintf(a.stdout, "%s: %s\n", h.Rcpt, said.Reply)
 		}
 		if said.Failed {
-			return fmt.Errorf("%s: the message was not delivered", h.Rcpt)
+			failed = append(failed, fmt.Errorf("%s: the message was not delivered", h.Rcpt))
 		}
 	}
-	return nil
+	return errors.Join(failed...)
 }

@@ -39,6 +39,27 @@ func TestQuarantineDecidesOnlyAboutItsID(t *testing.T) {
 	}
 }
 
+func TestReleaseGoesOnAfterAFailure(t *testing.T) {
+	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch strings.TrimPrefix(r.URL.Path, consoleAPI+"/quarantine") {
+		case "":
+			io.WriteString(w, `{"held": [{"id": "a", "rcpt": "ann", "mail": "4F4HGT0NQ0Y68.1"}, {"id": "b", "rcpt": "bea", "mail": "4F4HGT0NQ0Y68.1"},
+				{"id": "c", "rcpt": "cleo", "mail": "4F4HGT0NQ0Y68.1"}]}`)
+		case "/a/release":
+			io.WriteString(w, `{"failed": true, "reply": "Refused."}`)
+		case "/b/release":
+			http.Error(w, `{"error": "it has a virus"}`, http.StatusConflict)
+		default:
+			io.WriteString(w, `{"reply": "Delivered."}`)
+		}
+	}))
+	defer admin.Close()
+	code, out, errs := command(t, "", "quarantine", "release", "4F4HGT0NQ0Y68.1", "--admin", admin.Listener.Addr().String())
+	if code != exitFailed || out != "ann: Refused.\ncleo: Delivered.\n" || !regexp.MustCompile(`ann: .*not delivered\nbea: .*virus`).MatchString(errs) {
+		t.Errorf("exit %d\n%s%s", code, out, errs)
+	}
+}
+
 func TestFromTraceToTagAndRelease(t *testing.T) {
 	pods, files := clusterConfigs(t, 1, startHeld(t).Addr(), `quarantine: sender
 thresholds: {tag: 70, quarantine: 80, reject: 90}
