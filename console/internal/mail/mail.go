@@ -39,7 +39,8 @@ type Message struct {
 	Peer    netip.Addr  `json:"peer"`
 	Held    bool        `json:"held"` // a person can release it
 
-	// Tagged means that at least one recipient has got it with the marks of tagged mail.
+	// Tagged means that a recipient has got it with a tag. Then it is also set for one whom shadow mode has spared a tag:
+	// the history does not tell them apart.
 	Tagged bool `json:"tagged,omitempty"`
 
 	// Arrival is the id in its Received field, if the vault has delivered it under another.
