@@ -9,10 +9,6 @@ import (
 // ahead of its output: 16. An entry keeps up to 2 MiB until it is written, so all this takes some 64 MiB at most.
 const objectsAtOnce = 16
 
-// sharedTime is how long each of these reads may take: 8 minutes, as they share a link that may be slow. A bucket that
-// does not answer at all fails sooner.
-const sharedTime = objectsAtOnce * requestTime
-
 // A readQueue has reads that run side by side, and returns their results in order. It can be left at any time.
 type readQueue[T any] []chan func() (T, error)
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -119,21 +120,44 @@ func TestExportWaitsForASlowReader(t *testing.T) {
 	})
 }
 
-// Over a slow link, reads that run side by side all end late.
-func TestExportOutlastsASlowLink(t *testing.T) {
+// setLink lets each read of an object take so long, times the number of reads that it meets. It returns their count.
+func (w *world) setLink(each time.Duration) *atomic.Int64 {
+	var all, underWay atomic.Int64
+	for _, s := range w.all {
+		s.Set(func(ctx context.Context, op, name string) error {
+			if op != "get" {
+				return nil
+			}
+			all.Add(1)
+			underWay.Add(1)
+			defer underWay.Add(-1)
+			time.Sleep(time.Millisecond) // for the others to begin
+			return storetest.Slow(each*time.Duration(underWay.Load()))(ctx, op, name)
+		})
+	}
+	return &all
+}
+
+func TestExportOverASlowLink(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
-		_, want := w.putCopies(2, 2*pieceSize)
-		for _, s := range w.all {
-			s.Set(func(ctx context.Context, op, name string) error {
-				if op != "get" {
-					return nil
-				}
-				return storetest.Slow(4*requestTime)(ctx, op, name)
-			})
+		_, want := w.putCopies(objectsAtOnce, 0)
+		export := func() (bool, error) {
+			var mbox strings.Builder
+			_, err := w.Export(w.ctx, &mbox, w.Walk(w.ctx, annsCopies), nil, func(int64) {})
+			return mbox.String() == want, err
 		}
-		var mbox strings.Builder
-		_, err := w.Export(w.ctx, &mbox, w.Walk(w.ctx, annsCopies), nil, func(int64) {})
-		w.want("export", []any{err, mbox.String() == want}, []any{nil, true})
+		reads := w.setLink(nextStoreAfter / 2)
+		isWhole, err := export()
+		w.want("export and its reads", []any{isWhole, err, reads.Load()}, []any{true, nil, objectsAtOnce})
+
+		w.setLink(requestTime / 8)
+		isWhole, err = export()
+		w.want("export whose reads time out side by side", []any{isWhole, err}, []any{true, nil})
+
+		reads = w.setLink(time.Hour)
+		_, err = export()
+		w.wantError(err, ErrTooFew)
+		w.want("reads of stores that stall: each once, and one alone", reads.Load(), (objectsAtOnce+1)*len(w.all))
 	})
 }
 

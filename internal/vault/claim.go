@@ -243,7 +243,7 @@ func (v *Vault) DeliverOnce(ctx context.Context, e Entry, deliver func(ctx conte
 func (c *claim) deliver(ctx context.Context, e Entry, deliver func(context.Context, io.Reader) error) error {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
-	m, err := c.vault.openMessage(ctx, e, requestTime)
+	m, err := c.vault.openMessage(ctx, e, c.vault.fetch)
 	if err != nil {
 		return err
 	}
@@ -353,7 +353,7 @@ func (v *Vault) move(ctx context.Context, e Entry, w *Writer, change func(*Card)
 
 // writeAgain writes the message of an entry under a new key.
 func (v *Vault) writeAgain(ctx context.Context, e Entry, w *Writer, change func(*Card)) (Entry, error) {
-	m, err := v.openMessage(ctx, e, requestTime)
+	m, err := v.openMessage(ctx, e, v.fetch)
 	if err != nil {
 		return Entry{}, err
 	}

@@ -29,8 +29,9 @@ var untrustedField = regexp.MustCompile(`(?i)(^|\r)` + mailboxField + `[ \t]*:`)
 // a field that has its result. done gets the size of each message in turn, and 0 for one that is left out.
 func (v *Vault) Export(ctx context.Context, to io.Writer, entries iter.Seq2[Entry, error], whose func(*Card) string, done func(size int64)) (int, error) {
 	out, verifying := bufio.NewWriterSize(to, 64<<10), make(chan struct{}, objectsAtOnce)
+	link := v.newLink()
 	opened := readAhead(ctx, v, objectsAtOnce, entries, func(ctx context.Context, e Entry) (*message, error) {
-		return v.openVerified(ctx, e, verifying)
+		return link.openVerified(ctx, e, verifying)
 	})
 	messages, err := exportEach(opened, done, func(m *message) (int64, error) {
 		card := &m.sealed.record.Card
@@ -70,8 +71,8 @@ func exportEach[T any](opened iter.Seq2[T, error], done func(int64), write func(
 
 // openVerified opens a message and verifies all its pieces, as half a message cannot be taken back from an mbox. It
 // keeps only the first. Each of the others takes a place in verifying while it is read.
-func (v *Vault) openVerified(ctx context.Context, e Entry, verifying chan struct{}) (*message, error) {
-	m, err := v.openMessage(ctx, e, sharedTime)
+func (l *link) openVerified(ctx context.Context, e Entry, verifying chan struct{}) (*message, error) {
+	m, err := l.vault.openMessage(ctx, e, l.fetch)
 	if err != nil {
 		return nil, err
 	}

@@ -23,8 +23,8 @@ type wanted struct {
 	path  string
 	first int       // so many octets; 0: all
 	has   storeMask // stores that are known to have it
-	// wait is how long the read may take; 0: requestTime.
-	wait time.Duration
+	// nextAfter replaces nextStoreAfter, unless it is 0.
+	nextAfter time.Duration
 	// accept returns an error for a copy that is of no use. Then it gets another store's.
 	accept func(data []byte) error
 }
@@ -39,7 +39,7 @@ type fetched struct {
 // fetch passes an object to accept, from the first store that returns a usable copy. Without one, it returns
 // accept's error, or ErrTooFew if a store that has failed may have one, or else ErrNone.
 func (v *Vault) fetch(ctx context.Context, w wanted) error {
-	reads, cancel := context.WithTimeout(ctx, cmp.Or(w.wait, requestTime))
+	reads, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 	answers := make(chan fetched, len(v.stores)) // room for all: a late one can still exit
 	order := v.orderStores(w.has)
@@ -56,7 +56,7 @@ func (v *Vault) fetch(ctx context.Context, w wanted) error {
 				last = v.stores[i]
 			}
 		}
-		a, ok := awaitAnswer(answers, last)
+		a, ok := awaitAnswer(answers, last, cmp.Or(w.nextAfter, nextStoreAfter))
 		if !ok {
 			continue
 		}
@@ -96,7 +96,7 @@ func (v *Vault) fetch(ctx context.Context, w wanted) error {
 }
 
 // awaitAnswer returns the next answer, or false if the store that was asked last takes too long.
-func awaitAnswer(answers <-chan fetched, last *member) (fetched, bool) {
+func awaitAnswer(answers <-chan fetched, last *member, nextAfter time.Duration) (fetched, bool) {
 	if last == nil {
 		return <-answers, true
 	}
@@ -105,7 +105,7 @@ func awaitAnswer(answers <-chan fetched, last *member) (fetched, bool) {
 		select {
 		case a := <-answers:
 			return a, true
-		case <-time.After(nextStoreAfter):
+		case <-time.After(nextAfter):
 		}
 		if last.reads.Load() == before {
 			last.lagging.Store(true)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"filippo.io/age"
 )
@@ -65,7 +64,7 @@ func (r *keyring) parseOpenable(id string) (name, error) {
 // Each octet that the reader returns is verified, and it returns io.EOF only at the true end. A large message can
 // fail after its first MiB: then the caller must withhold the end of data (I2).
 func (v *Vault) Open(ctx context.Context, e Entry) (io.Reader, error) {
-	m, err := v.openMessage(ctx, e, requestTime)
+	m, err := v.openMessage(ctx, e, v.fetch)
 	if err != nil {
 		return nil, err
 	}
@@ -79,15 +78,14 @@ type message struct {
 	err    error
 }
 
-// openMessage gives the read of each of its objects the time wait.
-func (v *Vault) openMessage(ctx context.Context, e Entry, wait time.Duration) (*message, error) {
+func (v *Vault) openMessage(ctx context.Context, e Entry, fetch fetcher) (*message, error) {
 	ring := v.ring.Load()
 	n, err := ring.parseOpenable(e.ID)
 	if err != nil {
 		return nil, err
 	}
-	m := &message{sealed: joiner{ctx: ctx, vault: v, name: n, has: e.has, atOnce: 1, wait: wait}}
-	err = v.fetch(ctx, wanted{path: n.path, has: e.has, wait: wait, accept: func(data []byte) (err error) {
+	m := &message{sealed: joiner{ctx: ctx, vault: v, name: n, has: e.has, atOnce: 1, fetch: fetch}}
+	err = fetch(ctx, wanted{path: n.path, has: e.has, accept: func(data []byte) (err error) {
 		if m.sealed.record, err = ring.openEntry(n, data); err == nil {
 			m.sealed.rest = data[n.cardSize:]
 		}
@@ -132,8 +130,8 @@ type joiner struct {
 	name   name
 	has    storeMask
 	record *record
-	atOnce int           // how many pieces are read at a time
-	wait   time.Duration // for each
+	atOnce int // how many pieces are read at a time
+	fetch  fetcher
 
 	next    int               // piece
 	reading readQueue[[]byte] // the pieces from next on
@@ -170,7 +168,7 @@ func (j *joiner) nextPiece() ([]byte, error) {
 
 func (j *joiner) fetchPiece(i int) (piece []byte, _ error) {
 	path := namePiece(j.name.shelf, j.name.day, j.name.message, i)
-	err := j.vault.fetch(j.ctx, wanted{path: path, has: j.has, wait: j.wait, accept: func(data []byte) error {
+	err := j.fetch(j.ctx, wanted{path: path, has: j.has, accept: func(data []byte) error {
 		err := j.record.checkPiece(i, data)
 		if err == nil {
 			piece = data

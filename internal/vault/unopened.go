@@ -16,8 +16,8 @@ var ErrNotSealed = errors.New("the copy is sealed to vault.key, and not to its o
 // ExportUnopened writes the entries that only their owner's key opens as a tar archive, with their pieces and under their
 // names in the stores. It counts as Export does. Without that key it cannot verify them.
 func (v *Vault) ExportUnopened(ctx context.Context, to io.Writer, entries iter.Seq2[Entry, error], done func(size int64)) (int, error) {
-	out := tar.NewWriter(to)
-	messages, err := exportEach(readAhead(ctx, v, objectsAtOnce, entries, v.readUnopened), done, func(u unopened) (size int64, _ error) {
+	out, link := tar.NewWriter(to), v.newLink()
+	messages, err := exportEach(readAhead(ctx, v, objectsAtOnce, entries, link.readUnopened), done, func(u unopened) (size int64, _ error) {
 		pieces := func(yield func(listed, error) bool) {
 			for _, piece := range u.pieces {
 				if !yield(piece, nil) {
@@ -25,7 +25,7 @@ func (v *Vault) ExportUnopened(ctx context.Context, to io.Writer, entries iter.S
 				}
 			}
 		}
-		for piece, err := range readAhead(ctx, v, objectsAtOnce, pieces, v.readObject) {
+		for piece, err := range readAhead(ctx, v, objectsAtOnce, pieces, link.readObject) {
 			if err == nil {
 				err = piece.archive(out, u.time)
 			}
@@ -47,19 +47,19 @@ type unopened struct {
 	pieces []listed
 }
 
-func (v *Vault) readUnopened(ctx context.Context, e Entry) (u unopened, err error) {
-	if _, err := v.readCard(ctx, e); !errors.Is(err, ErrOtherKey) {
+func (l *link) readUnopened(ctx context.Context, e Entry) (u unopened, err error) {
+	if _, err := l.vault.readCard(ctx, e); !errors.Is(err, ErrOtherKey) {
 		return u, cmp.Or(err, ErrNotSealed)
 	}
 	n, _ := parseID(e.ID) // readCard has parsed it
-	for piece, err := range v.newLister().scanObjects(ctx, n.shelf.dayPrefix(n.day)+pieceDir+n.message+".", "") {
+	for piece, err := range l.vault.newLister().scanObjects(ctx, n.shelf.dayPrefix(n.day)+pieceDir+n.message+".", "") {
 		if err != nil {
 			return u, err
 		}
 		u.pieces = append(u.pieces, piece)
 	}
 	u.time = e.Time
-	u.entry, err = v.readObject(ctx, listed{path: n.path, has: e.has})
+	u.entry, err = l.readObject(ctx, listed{path: n.path, has: e.has})
 	return u, err
 }
 
@@ -68,9 +68,9 @@ type storedObject struct {
 	content []byte
 }
 
-func (v *Vault) readObject(ctx context.Context, l listed) (storedObject, error) {
-	o := storedObject{path: l.path}
-	err := v.fetch(ctx, wanted{path: l.path, has: l.has, wait: sharedTime, accept: func(data []byte) error {
+func (l *link) readObject(ctx context.Context, object listed) (storedObject, error) {
+	o := storedObject{path: object.path}
+	err := l.fetch(ctx, wanted{path: object.path, has: object.has, accept: func(data []byte) error {
 		o.content = data
 		return nil
 	}})
