@@ -85,6 +85,7 @@ func TestListsAreSearched(t *testing.T) {
 	it := w.as("user", "it@school.test")
 	for query, want := range map[string]string{
 		"q=+S00003@X.test+": "s00003@x.test", "q=fILE": "File.test", "q=b%C3%BCcher.test": "xn--bcher-kva.test", "q=casino": "casino",
+		"q=Bob+%3CS00003@x.test%3E": "s00003@x.test", "q=joe@file.test": "File.test", "q=https://below.test/a": "below.test",
 		"q=below": "below.test", "q=%22%3E%3Cb%3E": "", "q=s00003&next=block-9223372036854775807": "s00003@x.test", "q=s00003&next=block--1": "s00003@x.test",
 	} {
 		page := text(it.get("/lists/tenant:school?" + query))

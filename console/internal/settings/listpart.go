@@ -30,13 +30,23 @@ func readNext(q *web.Call) (key string, from int, ok bool) {
 	return key, max(from, 0), err == nil || key+number == ""
 }
 
+// newEntrySearch returns a function that reports whether an entry has what somebody has typed, or is a part of that, as
+// a domain is of a pasted address or link.
+func newEntrySearch(typed string) func(entry string) bool {
+	has, whole := mailaddr.NewSearch(typed), strings.ToLower(typed)
+	return func(entry string) bool {
+		entry = strings.ToLower(entry)
+		return has(entry) || strings.Contains(whole, entry)
+	}
+}
+
 // cutPart returns the part of a list that the request's search and page select. What it has just added comes first, even
 // if they leave it out.
 func cutPart[T any](v *view, key string, all []T, text func(T) string) listPart[T] {
 	part, found := listPart[T]{Key: key, Size: len(all)}, all
 	if search := v.Call.Search(); search != "" {
-		matches := mailaddr.NewSearch(search)
-		found = slices.DeleteFunc(slices.Clone(all), func(row T) bool { return !matches(strings.ToLower(text(row))) })
+		matches := newEntrySearch(search)
+		found = slices.DeleteFunc(slices.Clone(all), func(row T) bool { return !matches(text(row)) })
 	}
 	paged, from, _ := readNext(v.Call)
 	if paged != key {

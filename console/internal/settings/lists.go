@@ -10,7 +10,6 @@ import (
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
-	"sluice/internal/mail/mailaddr"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
@@ -204,7 +203,7 @@ func (c *Pages) listBlocksBelow(p *web.Person, owner, search string) (all []entr
 	if owner == policy.Everybody {
 		tenants = c.backend.EachTenant
 	}
-	matches := mailaddr.NewSearch(search)
+	matches := newEntrySearch(search)
 	for t := range tenants {
 		for _, below := range append([]string{policy.TenantOwner + t.Name}, t.Domains...) {
 			if below == owner {
