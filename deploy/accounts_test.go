@@ -73,7 +73,7 @@ func (w *week) checkOtherAccounts() {
 		for i, route := range routes {
 			_, answer, _ := strings.Cut(answers[i], "\n")
 			want := "HTTP/1.0 404"
-			if slices.Contains([]string{"GET /livez", "GET /readyz", "GET /metrics", "GET /-/status"}, route) {
+			if slices.Contains([]string{"GET /livez", "GET /readyz", "GET /metrics", "GET /limits", "GET /-/status"}, route) {
 				want = "HTTP/1.0 200"
 			} else if strings.Contains(route, " /-/") {
 				want = `the account "www-data" may not`

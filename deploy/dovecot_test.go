@@ -276,6 +276,10 @@ func bootForMoves(t *testing.T, files string) (*debian, *fakeAdmin) {
 }
 
 func (a *fakeAdmin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/limits" {
+		fmt.Fprint(w, `{"max_message":52428800}`)
+		return
+	}
 	_, _ = io.Copy(io.Discard, r.Body) // TestFirstWeek shows that it is the message
 	a.mu.Lock()
 	a.reports += r.FormValue("as") + " by " + r.FormValue("by") + "; "
