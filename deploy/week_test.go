@@ -742,7 +742,12 @@ func (d *debian) checkNoBounce() {
 // checkQueue waits until Postfix has dealt with all mail, and has bounced none.
 func (w *week) checkQueue() {
 	w.t.Helper()
-	await(w.t, "an empty queue", func() bool { return w.run("postqueue -j") == "" })
+	count := func() int { return strings.Count(w.run("postqueue -j"), "\n") }
+	// sendDuring can leave hundreds of messages, and a busy host delivers a few a second. So each part has its own time.
+	const part = 50
+	for left := count(); left > 0; left = count() {
+		await(w.t, "a shorter queue", func() bool { return count() <= max(0, left-part) })
+	}
 	w.want(w.run("journalctl --sync; journalctl -u 'postfix*' -o cat"), "status=sent")
 	w.checkNoBounce()
 }
