@@ -61,6 +61,13 @@ func (w *week) upgrade() {
 	w.want(w.run("sluice cluster status"), "v"+version)
 }
 
+// skipRelease runs the package's script as a much later release will have it. It must not ask for a live upgrade.
+func (w *week) skipRelease() {
+	w.t.Helper()
+	script := `sed 's/^previous=.*/previous=v10.0.0/; s/kill -USR2/exit 1/' /var/lib/dpkg/info/sluice.postinst | sh -s configure 0.0.1`
+	w.want(w.run(script), "Sluice v"+strings.TrimSpace(w.run("dpkg-deb -f dist/*.deb Version"))+" keeps running", "systemctl restart sluice")
+}
+
 // installEarlier installs this program in a package that has another sample as a conffile, as those up to 0.9.0 do.
 const installEarlier = `umask 022; dpkg-deb --raw-extract dist/*.deb earlier
 	sed -i 's/^Version:.*/Version: 0.0.1/' earlier/DEBIAN/control

@@ -39,6 +39,7 @@ func liveWithDefaults(t *testing.T) {
 	w.run(w.manual.protect)
 	sent := w.checkForecast(batch, forecast)
 	w.releaseFromDigest(sent[toCleo])
+	w.skipRelease()
 
 	// Nothing is stored, but the file has the protection, and the senders have the quarantined mail.
 	w.rebootInOrder()

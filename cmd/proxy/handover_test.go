@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"sluice/internal/testkit/smtptest"
+	release "sluice/internal/version"
 )
 
 // patience bounds waits for another process. It is more than one needs on a machine with ten
@@ -239,6 +240,50 @@ func TestHandOverFails(t *testing.T) {
 	p.await("stopped")
 	if err := p.cmd.Wait(); err != nil {
 		t.Error(err)
+	}
+}
+
+// The previous release hands over. An older one keeps serving, and systemd hears nothing from the process that has declined.
+func TestHandOverFromEarlierReleases(t *testing.T) {
+	t.Parallel()
+	begin := func(version, address, notifications string) *child {
+		p := start(t, func(c *exec.Cmd) {
+			c.Env = append(c.Env, asVersion+"="+version, "NOTIFY_SOCKET="+notifications)
+		}, "run", "--config", configFor(t, address, "none", ""))
+		p.await("ready")
+		p.signal(syscall.SIGUSR2)
+		return p
+	}
+	p := begin("v"+release.Previous+"+20261224093000.0123456", smtptest.FreeAddr(t), "")
+	if err := syscall.Kill(int(p.await("handed over")["pid"].(float64)), syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	p.gone()
+
+	systemd, err := net.ListenPacket("unixgram", filepath.Join(t.TempDir(), "n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer systemd.Close()
+	address := smtptest.FreeAddr(t)
+	p = begin("v0.11.0", address, systemd.LocalAddr().String())
+	if line := p.await("hand"); line["msg"] != "hand-over failed; this process serves on" {
+		t.Errorf("the old process says %v", line)
+		_ = syscall.Kill(int(line["pid"].(float64)), syscall.SIGKILL)
+		return
+	}
+	if said := strings.Join(p.takeWarnings(), "\n"); !strings.Contains(said, "is v0.11.0") || !strings.Contains(said, "Restart Sluice") {
+		t.Errorf("the new process does not say why: %s", said)
+	}
+	if line, err := greet(address); err != nil || !strings.HasPrefix(line, "220 ") {
+		t.Errorf("greeting %q, %v", line, err)
+	}
+	for state := ""; state != "STATUS="+process.UpgradeFailed; {
+		buffer := make([]byte, 512)
+		n, _, err := systemd.ReadFrom(buffer)
+		if state = string(buffer[:n]); err != nil || strings.Contains(state, "STOPPING") {
+			t.Fatalf("systemd got %q, %v", state, err)
+		}
 	}
 }
 

@@ -19,12 +19,17 @@ import (
 // a hand-over has an executable to start.
 const asProgram = "PROXY_TEST_AS_PROGRAM"
 
+// asVersion in the environment is the version of that program, but not of its successor.
+const asVersion = "PROXY_TEST_AS_VERSION"
+
 func TestMain(m *testing.M) {
 	plugin.ServeIfWorker()
 	if filepath.Base(os.Args[0]) != "sluice" { // only a test that installs the program may see an installation
 		installedConfig = "testdata/not-installed.yaml"
 	}
 	if os.Getenv(asProgram) != "" {
+		version = os.Getenv(asVersion)
+		os.Unsetenv(asVersion)
 		os.Exit(run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}
 	goleak.VerifyTestMain(m)

@@ -8,12 +8,28 @@ import (
 	_ "embed"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 )
 
 // Number is the release that this tree is, or will become. After a change, this package's tests name
 // the documents that repeat it.
 const Number = "0.13.0"
+
+// Previous is the release before Number. Its processes work beside this one and hand over to it, and no older ones do.
+const Previous = "0.12.0"
+
+// IsBeforePrevious reports whether a version, as a program prints it, is older than Previous. So is one without a number.
+func IsBeforePrevious(printed string) bool {
+	return slices.Compare(parseRelease(printed), parseRelease("v"+Previous)) < 0
+}
+
+// parseRelease returns the first two numbers of a printed version, or zeros.
+func parseRelease(printed string) []int {
+	var major, minor int
+	_, _ = fmt.Sscanf(printed, "v%d.%d", &major, &minor)
+	return []int{major, minor}
+}
 
 //go:embed commit.txt
 var archived string

@@ -22,6 +22,17 @@ func TestVersion(t *testing.T) {
 	}
 }
 
+func TestIsBeforePrevious(t *testing.T) {
+	for printed, want := range map[string]bool{
+		"v" + Previous: false, "v" + Previous + "+20261224093000.0123456.changed": false, "v" + Number: false, "v10.0.0": false,
+		"v0.11.0+20261224093000.0123456": true, "v0.9.0": true, "v0.0.0-20260101000000-d1e4c584": true, "(devel)": true, "": true,
+	} {
+		if got := IsBeforePrevious(printed); got != want {
+			t.Errorf("%q: %v", printed, got)
+		}
+	}
+}
+
 func TestChartAndNotesHaveTheNumber(t *testing.T) {
 	var major, minor, patch int
 	if _, err := fmt.Sscanf(Number+"\n", "%d.%d.%d\n", &major, &minor, &patch); err != nil {
@@ -30,6 +41,8 @@ func TestChartAndNotesHaveTheNumber(t *testing.T) {
 	for _, c := range []struct{ file, first, want string }{
 		{"CHANGELOG.md", `^## \[?(\d[\d.]+)`, Number},
 		{"UPGRADING.md", `^## From \S+ to (\d+\.\d+)`, fmt.Sprintf("%d.%d", major, minor)},
+		{"UPGRADING.md", `^## From (\S+) to`, Previous},
+		{"deploy/packages/postinstall", `^previous=v(\S+)`, Previous},
 		{"deploy/chart/Chart.yaml", `^appVersion: (\S+)`, Number},
 		{"deploy/chart/Chart.yaml", `^version: (\S+)`, fmt.Sprintf("%d.%d.%d", major+1, minor, patch)},
 	} {

@@ -52,11 +52,8 @@ func (p *Proxy) Serve(ctx context.Context) error {
 	admin := p.serveWeb(assemble.AdminSocket, p.adminHandler(), slog.LevelWarn)
 	people := p.serveWeb(assemble.ConsoleSocket, p.console, slog.LevelDebug)
 	challenges := p.serveWeb(assemble.ACMESocket, http.HandlerFunc(p.certificates.serveChallenge), slog.LevelDebug)
-	entered := make(chan struct{})
-	running.Go(func() {
-		defer close(entered)
-		p.enter(background, &running, func(err error) { failed <- err })
-	})
+	entered := make(chan error, 1)
+	running.Go(func() { entered <- p.enter(background, &running, func(err error) { failed <- err }) })
 	running.Go(func() { process.CollectIdle(background) })
 	go process.Watchdog(background, p.alive)
 
@@ -67,8 +64,8 @@ func (p *Proxy) Serve(ctx context.Context) error {
 		close(p.serving)
 		p.announce()
 	})
-	if err == ErrCut {
-		return err // at once, without waiting for anything
+	if err == ErrCut || errors.Is(err, process.ErrDeclined) {
+		return err // at once, without waiting for anything or storing anything
 	}
 	admin.stop()
 	people.stop()
@@ -111,12 +108,15 @@ func (p *Proxy) announce() {
 	process.Notify("READY=1\nSTATUS=Listening on " + strings.Join(names, ", "))
 }
 
-// await calls open when entered is closed, and handles signals until one ends the process.
-func (p *Proxy) await(ctx context.Context, signals chan os.Signal, failed <-chan error, admin *webServer, entered <-chan struct{}, open func()) error {
+// await calls open when the process has entered, and handles signals until one ends the process.
+func (p *Proxy) await(ctx context.Context, signals chan os.Signal, failed <-chan error, admin *webServer, entered <-chan error, open func()) error {
 	soon := false // a hand-over was requested during the start
 	for {
 		select {
-		case <-entered:
+		case err := <-entered:
+			if err != nil {
+				return err // not by stop, which would tell systemd that the old process's service ends
+			}
 			entered = nil
 			open()
 			if soon {

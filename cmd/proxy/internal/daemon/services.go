@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/cluster/pace"
 	"sluice/internal/filter/reported"
@@ -195,9 +197,11 @@ func (p *Proxy) use(conf site.Config) (state *site.State, err error) {
 const readyEvery = 10 * time.Millisecond
 
 // enter gets the data of the old process, if there is one, and of the other pods, and starts the services. It returns
-// when it has all data, after about a minute at the latest, or when ctx ends.
-func (p *Proxy) enter(ctx context.Context, running *sync.WaitGroup, failed func(error)) {
-	if err := p.from.Learn(p.pod.Peer); err != nil {
+// when it has all data, after about a minute at the latest, or when ctx ends. Its only error is process.ErrDeclined.
+func (p *Proxy) enter(ctx context.Context, running *sync.WaitGroup, failed func(error)) error {
+	if err := p.from.Learn(p.pod.Peer); errors.Is(err, process.ErrDeclined) {
+		return err
+	} else if err != nil {
 		p.log.Warn("what the older process remembers is not known here", "reason", err)
 	}
 	p.pod.join(failed)
@@ -212,7 +216,7 @@ func (p *Proxy) enter(ctx context.Context, running *sync.WaitGroup, failed func(
 	for err := p.checkReady(); err != nil; err = p.checkReady() {
 		p.notReady("starting: " + err.Error())
 		if !pace.Sleep(ctx, readyEvery) {
-			return
+			return nil
 		}
 	}
 	for _, s := range p.services {
@@ -220,6 +224,7 @@ func (p *Proxy) enter(ctx context.Context, running *sync.WaitGroup, failed func(
 			s.start(ctx)
 		}
 	}
+	return nil
 }
 
 // checkReady returns why the first service that is not ready is not.

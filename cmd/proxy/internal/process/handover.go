@@ -2,6 +2,7 @@ package process
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"sluice/cluster"
+	"sluice/internal/version"
 )
 
 // handoverVariable is the environment variable with the list of sockets for the new process. Its
@@ -202,7 +204,7 @@ type Inheritance struct {
 	Secrets   [][]byte
 	talk      *os.File // nil: there is no old process
 	words     *bufio.Reader
-	knowledge net.Conn // for the cluster's data; nil: there is none
+	knowledge net.Conn // for the cluster's data
 }
 
 // Inherit returns what an old process passed to this one, or else the sockets from systemd.
@@ -231,11 +233,8 @@ func Inherit() (Inheritance, error) {
 	h.talk = os.NewFile(uintptr(fd), "talk")
 	h.words = bufio.NewReader(h.talk)
 	line, err := h.words.ReadBytes('\n')
-	if err != nil {
-		return h, nil // an older version, which passes only sockets
-	}
 	var l legacy
-	if err := json.Unmarshal(line, &l); err != nil {
+	if err := cmp.Or(err, json.Unmarshal(line, &l)); err != nil {
 		return h, fmt.Errorf("take over from the older process: %w", err)
 	}
 	h.Secrets = l.Secrets
@@ -248,12 +247,22 @@ func Inherit() (Inheritance, error) {
 // TakesOver reports whether there is an old process.
 func (h Inheritance) TakesOver() bool { return h.talk != nil }
 
-// Learn gets the data of the old process, and waits until it has released the ports of the cluster.
+// ErrDeclined means that this process has to end, and leave everything to the old one.
+var ErrDeclined = errors.New("the live upgrade is declined")
+
+// Learn gets the data of the old process, and waits until it has released the ports of the cluster. If that process is
+// too old, Learn does not ask for the ports, and returns ErrDeclined.
 func (h Inheritance) Learn(d *cluster.Peer) error {
-	if h.knowledge == nil {
+	if !h.TakesOver() {
 		return nil
 	}
 	err := d.Attach(h.knowledge)
+	for _, old := range d.Members()[1:] { // d does not run yet, so it knows no other pod
+		if version.IsBeforePrevious(old.Version) {
+			return fmt.Errorf("%w: the running Sluice is %s, and only %s or later can hand over to this version. Restart Sluice instead",
+				ErrDeclined, old.Version, version.Previous)
+		}
+	}
 	if _, gone := io.WriteString(h.talk, handoverKnows); gone == nil {
 		_, _ = h.words.ReadString('\n') // an error means that the old process has died
 	}
