@@ -171,7 +171,7 @@ func TestChartMonitorsPods(t *testing.T) {
 	checkPrinted(t, "a map[podMetricsEndpoints:[map[interval:15s path:/metrics port:admin]] selector:map[matchLabels:map[app:mail]]]", kinds["PodMonitor"])
 	rule := kinds["PrometheusRule"]
 	checkPrinted(t, fmt.Sprint("b ", alerts, series, 1, 0), rule[:1], strings.Count(rule, "job:default/mail namespace:default"), strings.Count(rule, `{job="default/mail"`),
-		strings.Count(rule, `sluice_replies_total{job="default/mail",enhanced="4.3.1"}[5m]`), strings.Count(rule, ",}"))
+		strings.Count(rule, `sluice_messages_total{job="default/mail",verdict="rejected"}[1h] offset`), strings.Count(rule, ",}"))
 	checkPrinted(t, "", findObject[*appsv1.Deployment](t, "mail", objects).Spec.Template.Annotations["prometheus.io/scrape"])
 
 	objects = renderFor(t, several, "prometheusRule: {enabled: true}, ", "v1.34.0")

@@ -197,12 +197,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "One message in a hundred takes Sluice {{ $value | humanizeDuration }} or more"}
       - alert: SluiceMemoryShort
-        # Pods up to 0.9.0 have only the second metric, which counts the mail server's replies too.
-        expr: |
-          (
-            sum by (instance) (rate(sluice_memory_deferrals_total[5m]))
-            or sum by (instance) (rate(sluice_replies_total{enhanced="4.3.1"}[5m]))
-          ) > 0
+        expr: sum by (instance) (rate(sluice_memory_deferrals_total[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} defers mail as its memory is used up"}

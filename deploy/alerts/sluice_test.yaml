@@ -37,7 +37,7 @@ tests:
       - {series: 'sluice_added_latency_seconds_bucket{le="2.5"}', values: 0+90x30}
       - {series: 'sluice_added_latency_seconds_bucket{le="5"}', values: 0+100x30}
       - {series: 'sluice_added_latency_seconds_bucket{le="+Inf"}', values: 0+100x30}
-      - {series: 'sluice_replies_total{instance="a",direction="sender",code_class="4xx",enhanced="4.3.1"}', values: 0+1x30}
+      - {series: 'sluice_memory_deferrals_total{instance="a"}', values: 0+1x30}
       - {series: 'sluice_client_ip_suspect{instance="a"}', values: 1x30}
       - {series: 'sluice_panics_total{instance="a"}', values: 0x20 1x10}
     promql_expr_test:
@@ -106,7 +106,7 @@ tests:
       - {series: 'sluice_messages_total{verdict="deferred",stage="end"}', values: 0+40x30}
       - {series: 'sluice_added_latency_seconds_bucket{le="1"}', values: 0+100x30}
       - {series: 'sluice_added_latency_seconds_bucket{le="+Inf"}', values: 0+100x30}
-      - {series: 'sluice_replies_total{instance="a",direction="sender",code_class="4xx",enhanced="4.3.1"}', values: 5x30}
+      - {series: 'sluice_memory_deferrals_total{instance="a"}', values: 5x30}
       - {series: 'sluice_client_ip_suspect{instance="a"}', values: 0x30}
       - {series: 'sluice_panics_total{instance="a"}', values: 1x30}
     promql_expr_test:
