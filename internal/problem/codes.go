@@ -70,7 +70,6 @@ const (
 	SenderSuspended    Code = "sender_suspended"
 	RejectionAppealed  Code = "rejection_appealed"
 	StoreEmpty         Code = "store_empty"
-	Other              Code = "other"
 	NoticeFailed       Code = "notice_failed"
 	ShadowMode         Code = "shadow_mode"
 	MailUnrouted       Code = "mail_unrouted"
@@ -146,7 +145,6 @@ var kinds = map[Code]struct {
 	SenderSuspended:    {Warning, 0},
 	RejectionAppealed:  {Warning, time.Minute},
 	StoreEmpty:         {Warning, 0},
-	Other:              {Warning, 0},
 	NoticeFailed:       {Advice, 0},
 	ShadowMode:         {Advice, 0},
 	MailUnrouted:       {Advice, 0}, // strangers can bring it about

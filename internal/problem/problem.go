@@ -71,11 +71,8 @@ func (p Problem) Outage() string {
 	return p.Subject[strings.LastIndexByte(p.Subject, ' ')+1:]
 }
 
-// complete fills in what follows from the code. Pods up to 0.4.0 send none.
+// complete fills in what follows from the code.
 func (p Problem) complete() Problem {
-	if p.Code == "" {
-		p.Code, p.Subject, p.Severity = Other, p.What, CriticalIf(!p.Soon)
-	}
 	p.Severity = cmp.Or(p.Severity, kinds[p.Code].severity)
 	p.Soon = p.Severity.Rank() < Critical.Rank()
 	p.What, p.Remedy = oneLine(p.What), oneLine(p.Remedy)
@@ -94,21 +91,18 @@ func oneLine(text string) string {
 
 // Merge returns each problem once and complete, the worst first.
 func Merge(found []Problem) []Problem {
-	all, byKey, byText := []Problem{}, map[string]int{}, map[string]int{}
+	all, byKey := []Problem{}, map[string]int{}
 	for _, p := range found {
 		p = p.complete()
 		i, known := byKey[p.Key()]
-		if j, same := byText[p.What]; !known && same && (p.Code == Other || all[j].Code == Other) {
-			i, known = j, true
-		}
 		if !known {
-			byKey[p.Key()], byText[p.What] = len(all), len(all)
+			byKey[p.Key()] = len(all)
 			all = append(all, p)
 			continue
 		}
 		old := all[i]
-		if p.Code != Other && (old.Code == Other || p.Severity.Rank() > old.Severity.Rank()) {
-			all[i], byKey[p.Key()] = p, i
+		if p.Severity.Rank() > old.Severity.Rank() {
+			all[i] = p
 		}
 		all[i].Reach = old.Reach.join(p.Reach)
 		if all[i].Reach != nil && all[i].Reach.Tenants > 1 {

@@ -13,15 +13,15 @@ import (
 func TestMerge(t *testing.T) {
 	noon := time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 	got := Merge([]Problem{
-		{What: "Shadow mode", Soon: true, Pod: "old"},
+		{Code: ShadowMode, What: "Shadow mode", Pod: "b"},
 		{Code: ShadowMode, What: "Shadow mode", Pod: "a"},
 		{Code: ServerDown, Subject: "mx", What: "Since 12:00", Since: noon, Pod: "a"},
 		{Code: ServerDown, Subject: "mx", What: "Since 13:00", Since: noon.Add(time.Hour), Pod: "b", Severity: Waiting},
-		{What: "It said\r\nBcc:\x1b[2J", Pod: "old"},
+		{Code: MailRefused, What: "It said\r\nBcc:\x1b[2J", Pod: "b", Severity: Critical},
 	})
 	want := []Problem{
 		{Code: ServerDown, Subject: "mx", What: "Since 13:00", Since: noon, Severity: Waiting},
-		{Code: Other, Subject: "It said\r\nBcc:\x1b[2J", What: "It said  Bcc: [2J", Pod: "old", Severity: Critical},
+		{Code: MailRefused, What: "It said  Bcc: [2J", Pod: "b", Severity: Critical},
 		{Code: ShadowMode, What: "Shadow mode", Soon: true, Severity: Advice},
 	}
 	if !slices.Equal(got, want) {

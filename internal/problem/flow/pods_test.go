@@ -46,7 +46,7 @@ func (s *site) start(i int) {
 		s.pods = append(s.pods, nil)
 	}
 	s.pods[i], s.Watch = p, p.watch
-	s.Resume(s.Context(), notice.ListOpen(p, keys))
+	s.Load(s.Context())
 }
 
 func (p *pod) Members() []cluster.Member {
@@ -130,19 +130,6 @@ func TestUsersAreLostAtARestart(t *testing.T) {
 	s.Record(s.makeRecord(0, "Postmaster", delivered), s.policy)
 	s.want("User unknown")
 	s.sendTo(0, delivered)
-	s.want()
-}
-
-func TestToldProblemOutlastsAnUpgrade(t *testing.T) {
-	s := newSite(t, 3, 1)
-	s.Resume(t.Context(), []problem.Problem{
-		{Code: problem.MailRefused, Subject: "t0.test:25", Severity: problem.Warning, What: "Rejected"},
-		{Code: problem.MailRefused, Subject: "removed.test:25"}, {Code: problem.RedisFailing},
-	})
-	s.send(1, delivered)
-	s.want("warning mail_refused t0: Rejected")
-	s.wantTold(true, false)
-	s.send(0, delivered)
 	s.want()
 }
 

@@ -22,21 +22,20 @@ const easeAfter = 15 * time.Minute
 // Complete returns the problems of a pod's parts, with those of its mail. Mail that fails because a part is known to be
 // down is no second problem, but it can make the first one worse. isCut has the routes that can reach no server.
 func (w *Watch) Complete(parts []problem.Problem, isCut map[string]bool, routes *Routes, now time.Time) []problem.Problem {
-	found, silent, inherited := w.findTroubles(slices.ContainsFunc(parts, stopsScans), isCut, routes, now)
+	found, silent := w.findTroubles(slices.ContainsFunc(parts, stopsScans), isCut, routes, now)
 	all := slices.Clone(parts)
 	for _, outgoing := range []bool{false, true} {
 		all = routes.describeDirection(all, found, place{Outgoing: outgoing})
 	}
-	return slices.Concat(all, inherited, routes.describeSilence(silent, now))
+	return append(all, routes.describeSilence(silent, now)...)
 }
 
 func stopsScans(p problem.Problem) bool {
 	return p.Code == problem.EngineDown && p.Severity == problem.Waiting
 }
 
-// findTroubles returns the streak that tells most of each place in an outage, since when others are silent, and what is
-// left of Resume's problems.
-func (w *Watch) findTroubles(areScansStopped bool, isCut map[string]bool, routes *Routes, now time.Time) (found map[place]streak, silent map[place]time.Time, inherited []problem.Problem) {
+// findTroubles returns the streak that tells most of each place in an outage, and since when others are silent.
+func (w *Watch) findTroubles(areScansStopped bool, isCut map[string]bool, routes *Routes, now time.Time) (found map[place]streak, silent map[place]time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	found, silent = map[place]streak{}, map[place]time.Time{}
@@ -60,17 +59,7 @@ func (w *Watch) findTroubles(areScansStopped bool, isCut map[string]bool, routes
 			silent[at] = w.places[at].delivered
 		}
 	}
-	for at, p := range w.inherited {
-		routes.once.Do(routes.walk)
-		if !at.Outgoing && at.Server != "" {
-			p.Reach = routes.findReach(routes.byAddress[at.Server])
-			p.Reach.Staff = "Your mail server does not accept mail"
-		}
-		if at == at.site() || routes.has(at) {
-			inherited = append(inherited, p)
-		}
-	}
-	return found, silent, inherited
+	return found, silent
 }
 
 // hasEased reports whether a place's mail has arrived for easeAfter: at most mailboxes, or by another server. w.mu is held.

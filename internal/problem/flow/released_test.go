@@ -26,17 +26,6 @@ func (p olderPod) Call(context.Context, byte, []byte, ...string) iter.Seq2[clust
 	return func(yield func(cluster.Member, []byte) bool) { yield(cluster.Member{}, []byte(p.answer)) }
 }
 
-func TestReleasedTimesOfDeliveryAreExchanged(t *testing.T) {
-	var asked []place
-	released.Sixth.ReadJSON(t, "calls/58-call", &asked)
-	want := released.Sixth.Read(t, "calls/58-answer")
-	w := New(Config{Pods: olderPod{answer: want}})
-	w.askPods(t.Context(), asked)
-	if got := w.Answer([]byte(released.Sixth.Read(t, "calls/58-call"))); string(got) != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-}
-
 // The server of these two places failed in the samples of 0.7.0, with this symptom.
 var (
 	releasedFirm   = place{Server: "127.0.0.1:39083", Route: "school.test", Domain: "firm.test"}
@@ -66,7 +55,7 @@ func TestReleasedOutageAndEndAreTakenOver(t *testing.T) {
 	began, last := time.Date(2027, 1, 1, 0, 6, 46, 0, time.UTC), time.Date(2027, 1, 1, 0, 7, 35, 0, time.UTC)
 	w, ours := New(Config{Pods: pod, Keys: released.Keys()}), &streak{symptom: releasedFault, Last: last, Excess: 6}
 	w.findHistory(releasedSchool).streaks = []*streak{ours}
-	w.Resume(t.Context(), nil)
+	w.Load(t.Context())
 
 	s := w.places[releasedFirm].findStreak(releasedFault)
 	if s == nil || !s.IsOutage || s.Failed != 6 || !s.Since.Equal(began) || !s.Last.Equal(last) || s.Reply != "451 4.3.0 queue file write error" {
@@ -121,7 +110,7 @@ func TestReleasedPartialOutageKeepsItsMailboxes(t *testing.T) {
 	for key, value := range released.Eighth.Registers(t, numbering.OutageRegister) {
 		restarted.Put(numbering.OutageRegister, key, value, time.Hour)
 	}
-	restarted.Resume(t.Context(), nil)
+	restarted.Load(t.Context())
 	if s := restarted.places[at].findStreak(told[0].symptom); s == nil || !s.IsPartial {
 		t.Fatalf("the registers give %+v", s)
 	}

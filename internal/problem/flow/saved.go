@@ -7,13 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/persist"
-	"sluice/internal/problem"
-	"sluice/policy"
 )
 
 const (
@@ -40,8 +37,8 @@ type streakID struct {
 	symptom
 }
 
-// load takes over the outages that other processes have found, and their ends.
-func (w *Watch) load(ctx context.Context) {
+// Load takes over the outages that other processes have found, and their ends.
+func (w *Watch) Load(ctx context.Context) {
 	if w.changed != nil {
 		select {
 		case <-w.changed:
@@ -161,22 +158,4 @@ func (w *Watch) listChanges(now time.Time) (changes []savedStreak) {
 		}
 	}
 	return changes
-}
-
-// Resume is called at the start, with the open problems that operators were told of. Release 0.6.0 has saved nothing else,
-// so such a problem lasts until its server takes any mail.
-func (w *Watch) Resume(ctx context.Context, told []problem.Problem) {
-	w.load(ctx)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, p := range told {
-		if server, isOutgoing := strings.CutPrefix(p.Subject, policy.OutgoingRoute+" "); p.Code == problem.MailDeferred || p.Code == problem.MailRefused {
-			p.Remedy = "This began before the last start. It ends when mail is delivered."
-			w.inherited[place{Outgoing: isOutgoing, Server: server}] = p
-		}
-	}
-	for id := range w.saved {
-		delete(w.inherited, id.server())
-		delete(w.inherited, id.site())
-	}
 }

@@ -12,7 +12,6 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"sluice/internal/cluster/persist"
-	"sluice/internal/problem"
 	"sluice/store/seal"
 )
 
@@ -50,12 +49,11 @@ type Watch struct {
 	mailboxes *lru.Cache[uint64, time.Time] // when each was labelled
 	deferred  *lru.Cache[uint64, time.Time] // by sender and mailbox: since when
 
-	mu        sync.Mutex // guards this group
-	places    map[place]*history
-	troubled  map[place]*history // all places that have streaks, and some that had them
-	silent    []place            // as of the last Tend
-	inherited map[place]problem.Problem
-	routes    *Routes
+	mu       sync.Mutex // guards this group
+	places   map[place]*history
+	troubled map[place]*history // all places that have streaks, and some that had them
+	silent   []place            // as of the last Tend
+	routes   *Routes
 
 	// These belong to Tend and Probe.
 	saved   map[streakID]savedStreak
@@ -68,7 +66,7 @@ type Watch struct {
 func New(c Config) *Watch {
 	w := &Watch{
 		Config: c, seed: maphash.MakeSeed(), places: map[place]*history{}, troubled: map[place]*history{},
-		inherited: map[place]problem.Problem{}, saved: map[streakID]savedStreak{}, strikes: map[string][]time.Time{},
+		saved: map[streakID]savedStreak{}, strikes: map[string][]time.Time{},
 	}
 	w.mailboxes, _ = lru.New[uint64, time.Time](mostMailboxes) // fails only for a size of 0
 	w.deferred, _ = lru.New[uint64, time.Time](mostDeferred)
@@ -88,7 +86,7 @@ func (w *Watch) findHistory(at place) *history {
 // Tend decides which streaks are outages, looks for places that have fallen silent, and forgets what is old. Each pod sees
 // only some of the mail, so it first asks the others about the places that are in doubt.
 func (w *Watch) Tend(ctx context.Context, now time.Time) {
-	w.load(ctx)
+	w.Load(ctx)
 	doubted := w.sweep(now)
 	theirs := w.askPods(ctx, doubted[:min(len(doubted), mostAsked)])
 	w.mu.Lock()
@@ -173,14 +171,9 @@ func (w *Watch) eachStreak(at place, of symptom) iter.Seq[*streak] {
 func (w *Watch) sweep(now time.Time) (doubted []place) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for at := range w.inherited {
-		if !w.findHistory(at).delivered.IsZero() {
-			delete(w.inherited, at)
-		}
-	}
 	for at, h := range w.places {
 		maps.DeleteFunc(h.marks, func(_ uint32, m mark) bool { return now.Sub(m.since) > labelLife })
-		_, isInDoubt := w.inherited[at]
+		isInDoubt := false
 		for _, s := range h.streaks {
 			h.easeOutage(s)
 			age, isOpen := now.Sub(s.Last), w.isInOutage(at, s)

@@ -197,13 +197,9 @@ func (c *Counter) Take(body []byte, now time.Time) {
 	}
 }
 
-// Spread shares out transactions evenly among the minutes between two times, as far as they are in the last hour.
-func (c *Counter) Spread(messages int, from, to time.Time) {
+// Count counts a transaction whose end says nothing about a server.
+func (c *Counter) Count(at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for left := min(max(int(to.Sub(from)/time.Minute), 0)+1, len(c.minutes)); left > 0; left-- {
-		share := messages / left
-		c.findMinute(to.Unix()/60 + int64(1-left)).Messages += share
-		messages -= share
-	}
+	c.findMinute(at.Unix()/60).Messages++
 }

@@ -14,7 +14,7 @@ type Sum struct {
 	Tenants  map[string]problem.Counts `json:",omitempty"`
 	Refusals map[string]Refusal        `json:",omitempty"` // by their codes
 	Since    time.Time                 `json:",omitzero"`  // see problem.Hour
-	// LastDelivery and LastRefusal are in milliseconds since 1970. Pods of 0.8.0 send neither.
+	// LastDelivery and LastRefusal are in milliseconds since 1970.
 	LastDelivery, LastRefusal int64 `json:",omitempty"`
 	// Spooled is not exchanged, as each pod sees the whole spool.
 	Spooled *Spooled `json:"-"`

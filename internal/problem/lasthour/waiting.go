@@ -109,7 +109,7 @@ func (c *Counter) ListRetries(question []byte) []byte {
 // NoteRetries takes an answer. It has only the last attempt for each envelope, which stands for all before it.
 func (c *Counter) NoteRetries(answer []byte) {
 	var found []retry
-	_ = json.Unmarshal(answer, &found) // pods up to 0.7.0 give none
+	_ = json.Unmarshal(answer, &found) // a silent pod gives none
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, r := range found {

@@ -296,14 +296,3 @@ func (w Way) readSaved(pods Pods, keys seal.Keys) (all []entry) {
 	}
 	return all
 }
-
-// ListOpen returns the problems that operators were told of, and whose all-clear is still owed.
-func ListOpen(pods Pods, keys seal.Keys) (open []problem.Problem) {
-	for _, e := range append(ByMail.readSaved(pods, keys), ByWebhook.readSaved(pods, keys)...) {
-		e.Problem.Severity, e.Problem.Since = e.ToldAs, e.First
-		if e.ToldAs != "" {
-			open = append(open, e.Problem)
-		}
-	}
-	return open
-}

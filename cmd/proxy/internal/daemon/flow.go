@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -16,7 +15,6 @@ import (
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/problem"
 	"sluice/internal/problem/flow"
-	"sluice/internal/problem/notice"
 	"sluice/policy"
 	"sluice/store/seal"
 	"sluice/stream"
@@ -47,11 +45,7 @@ func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod, keeper 
 	f.watch.Keep = keeper.keep
 	pod.Handle(numbering.FlowCall, func(_ context.Context, question []byte) []byte { return f.watch.Answer(question) })
 	return service{
-		start: func(ctx context.Context) {
-			var older report
-			_ = json.Unmarshal(pod.callTwin(ctx, statusCall, []byte(lastReport)), &older) // there is one only in a live upgrade
-			f.watch.Resume(ctx, append(notice.ListOpen(pod, f.watch.Keys), older.Problems...))
-		},
+		start: f.watch.Load,
 		run: phase.whileServing(func(ctx context.Context) {
 			process.Every(ctx, flow.Interval, func() {
 				f.watch.Tend(ctx, time.Now())

@@ -45,7 +45,7 @@ func (c *recorder) record(r *stream.Record) {
 	c.log.Record(r)
 	if r.ID != "" {
 		if r.Route == reportsRoute && r.Host == "" { // what becomes of it says nothing about a server
-			c.traffic.Spread(1, r.Time, r.Time)
+			c.traffic.Count(r.Time)
 		} else {
 			c.traffic.Record(r)
 		}
