@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/cmd/proxy/internal/process"
 	"sluice/internal/testkit/smtptest"
 	release "sluice/internal/version"
 )
