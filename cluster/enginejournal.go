@@ -15,8 +15,6 @@ import (
 // "sluice:j:" with the kind is a sorted set, by the count of changes. putScript writes its members:
 //
 //	the key, 16 bytes; then with a space between them the count, the expiry or 0 for a removal, and the time of the change
-//
-// Pods up to 0.5.0 count their changes, but list none. That leaves a gap, after which all registers are read once.
 
 // hasJournal reports whether the changes of a kind of registers are listed. The other kinds have few values.
 func hasJournal(kind byte) bool { return kind == numbering.VoteRegister }

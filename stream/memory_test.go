@@ -94,10 +94,17 @@ func TestMemoryBounds(t *testing.T) {
 	}
 }
 
+// leaveRoom lets the first network have only n more notes.
+func leaveRoom(m *memory[detour], n int) {
+	for i := range retryNotesOfNet - n {
+		m.remember(subjectNo(100+i), netNo(0), toAside)
+	}
+}
+
 // Notes with a short life make room for new ones, although an older note lives on.
 func TestMemoryOfMixedLives(t *testing.T) {
 	m, now := clockedMemory()
-	m.mostOfNet = 3
+	leaveRoom(m, 3)
 	m.remember(subjectNo(0), netNo(0), toAside)
 	m.rememberFor(subjectNo(1), netNo(0), toAside, time.Hour)
 	m.rememberFor(subjectNo(2), netNo(0), toAside, time.Hour)
@@ -105,7 +112,7 @@ func TestMemoryOfMixedLives(t *testing.T) {
 		t.Error("a note beyond the limit")
 	}
 	*now = now.Add(time.Hour)
-	if !m.remember(subjectNo(3), netNo(0), toAside) || m.perNet[netNo(0)] != 2 {
+	if !m.remember(subjectNo(3), netNo(0), toAside) || m.perNet[netNo(0)] != retryNotesOfNet-1 {
 		t.Errorf("%d notes count", m.perNet[netNo(0)])
 	}
 }
@@ -175,7 +182,7 @@ func (n slowNotes) GetEach(kinds []byte, keys [][16]byte) [][]byte {
 // While one session waits for Redis in a sweep, others go on, and what they add still counts afterwards.
 func TestMemoryWorksDuringASweep(t *testing.T) {
 	m, _ := clockedMemory()
-	m.mostOfNet = 2
+	leaveRoom(m, 2)
 	m.notes = slowNotes{batchNotes{m.notes, new(int)}, func() {
 		if !m.mu.TryLock() {
 			t.Fatal("the memory is locked while Redis is asked")

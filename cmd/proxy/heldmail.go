@@ -180,7 +180,7 @@ type heldDecision struct {
 	Rcpt         string `json:"rcpt"`
 	Allow        bool   `json:"allow"`
 	Block        bool   `json:"block"`
-	DespiteVirus bool   `json:"despite_virus,omitempty"` // a running 0.9.0 refuses the field
+	DespiteVirus bool   `json:"despite_virus"`
 }
 
 // decide releases or deletes a message for every mailbox that it is held for.

@@ -159,17 +159,13 @@ func (c *vaultEraseCommand) Run(a *app) error {
 	if _, err := parseVaultAddress(c.Address); err != nil {
 		return err
 	}
-	var r struct {
-		vault.Erased
-		Removed, Remains string
-	}
+	var r struct{ Removed, Remains string }
 	text, err := c.request(a, "erase", http.MethodDelete, "/vault/"+url.PathEscape(c.Address), &r)
 	if err != nil {
 		return err
 	}
 	if !c.JSON {
-		counts := fmt.Sprintf("Quarantined messages: %d. Copies: %d.", r.Held, r.Copies) // all that a pod before 0.9.0 says
-		text = cmp.Or(r.Removed, counts) + "\n" + r.Remains
+		text = r.Removed + "\n" + r.Remains
 	}
 	return a.print(text + "\n")
 }

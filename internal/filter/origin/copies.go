@@ -16,7 +16,7 @@ import (
 	"sluice/store"
 )
 
-// copiesCall has a question after callFormat, and its answer a recalled. Pods up to 0.7.0 do not answer.
+// copiesCall has a question after callFormat, and its answer a recalled.
 const copiesCall = numbering.CopiesCall
 
 const (

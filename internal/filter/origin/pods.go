@@ -34,7 +34,7 @@ type Pods interface {
 type batch struct {
 	Lacking []string `json:"lacking,omitempty"` // ids of which the sender has no sketch
 	Handed  []Origin `json:"handed,omitempty"`  // older than all that the receiver has, the oldest first
-	Wanted  []string `json:"wanted,omitempty"`  // ids whose origins the sender asks for; a pod of 0.7.0 ignores them
+	Wanted  []string `json:"wanted,omitempty"`  // ids whose origins the sender asks for
 	Found   []Origin `json:"found,omitempty"`   // those of them of which the receiver has a sketch
 }
 
