@@ -22,11 +22,11 @@ func TestEachFormatHasAReleasedSample(t *testing.T) {
 			continue
 		}
 		rows++
-		if len(cells) != 6 {
-			t.Errorf("%s: the row has %d cells, want 6, the second with the first release that knows the format", cells[0], len(cells))
+		if len(cells) != 5 {
+			t.Errorf("%s: the row has %d cells, want 5, the second with the first release that knows the format", cells[0], len(cells))
 			continue
 		}
-		since, sample := cells[1], cells[5]
+		since, sample := cells[1], cells[4]
 		writer, isReleased := map[string]Release{
 			"0.1.0": Second, "0.2.0": Second, "0.3.0": Third, "0.4.0": Fourth, "0.5.0": Fifth,
 			"0.6.0": Sixth, "0.7.0": Seventh, "0.8.0": Eighth, "0.9.0": Ninth, "0.10.0": Tenth, "0.11.0": Eleventh,
