@@ -96,9 +96,8 @@ func TestMemoryBounds(t *testing.T) {
 
 // leaveRoom lets the first network have only n more notes.
 func leaveRoom(m *memory[detour], n int) {
-	for i := range retryNotesOfNet - n {
-		m.remember(subjectNo(100+i), netNo(0), toAside)
-	}
+	m.remember(subjectNo(100), netNo(1), toAside) // the first note makes the counts
+	m.perNet[netNo(0)] = retryNotesOfNet - n
 }
 
 // Notes with a short life make room for new ones, although an older note lives on.
