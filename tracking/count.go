@@ -38,9 +38,7 @@ func (r *Result) addCounts(a *answer) {
 	r.Shadowed += a.Shadowed
 	for i, e := range Endings {
 		r.Counts[e] += a.Counts[i]
-		if a.Forecasts != nil {
-			r.Forecasts[e] += a.Forecasts[i]
-		}
+		r.Forecasts[e] += a.Forecasts[i]
 	}
 	r.addShown(a)
 	if a.CountedSince != 0 {
@@ -48,16 +46,14 @@ func (r *Result) addCounts(a *answer) {
 	}
 }
 
-// addShown adds to Shown. That follows from the counts which pods of version 0.4.0 send too: all delivered mail has a
-// forecast, and any further forecast is of marked mail.
+// addShown adds to Shown. That follows from the counts: all delivered mail has a forecast, and any further forecast is
+// of marked mail.
 func (r *Result) addShown(a *answer) {
 	for i, e := range Endings {
-		if a.Forecasts != nil {
-			r.Shown[e] += a.Forecasts[i]
-			r.Shown[Marked] -= a.Forecasts[i]
-			if e == Delivered {
-				e = Marked
-			}
+		r.Shown[e] += a.Forecasts[i]
+		r.Shown[Marked] -= a.Forecasts[i]
+		if e == Delivered {
+			e = Marked
 		}
 		r.Shown[e] += a.Counts[i]
 	}

@@ -48,7 +48,7 @@ type Result struct {
 	// Query.Attempts, each pod counts the attempts of a held message once, and so do the stores. Our own mail
 	// is not counted. Nil unless Query.Count was set.
 	Counts map[Ending]int
-	// Shadowed is how many of those Query.Shadow finds. Pods of earlier versions do not count them.
+	// Shadowed is how many of those Query.Shadow finds.
 	Shadowed int
 	// Forecasts is how many of them Query.Would finds, for each Ending.
 	Forecasts map[Ending]int
@@ -195,7 +195,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	if q.Count {
 		result.beginCounts()
 	}
-	found := page{limit: m.limit, asked: m}
+	found := page{limit: m.limit}
 	var searched []int64
 	var steps [][]byte
 	repeated := map[string]int64{}
@@ -209,11 +209,10 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 		result.Pods = append(result.Pods, Pod{Name: name, OK: true, Since: time.UnixMilli(a.Since)})
 		searched, remembered = append(searched, a.Serials...), max(remembered, a.Since)
 		maps.Copy(repeated, a.Repeated)
-		if q.Count && a.Kind == q.Kind && (a.Forecasts != nil || q.MinScore == nil && q.MaxScore == nil) { // earlier versions count all scores
+		if q.Count {
 			result.addCounts(&a)
 			steps = append(steps, a.Steps)
 		}
-		result.Uncounted = result.Uncounted || q.Count && (a.Forecasts == nil || a.Kind != q.Kind)
 	}
 	sortPods(result.Pods)
 	if l.archive != nil {
@@ -241,8 +240,6 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 		for i := range result.Mail {
 			result.Mail[i].Steps = m.stepper.listSteps(&result.Mail[i], found.positions[i].id)
 		}
-		// Pods of earlier versions ignore Envelopes.
-		result.Mail = slices.DeleteFunc(result.Mail, func(o Outcome) bool { return !m.hasEnvelope(o.Steps) })
 	}
 	for i := range result.Mail {
 		if slices.Contains(m.idHashes, result.Mail[i].idHash) {

@@ -33,14 +33,13 @@ func (l *resultList) truncate(n int) {
 
 // An answer has the results of a search by one pod, or in the stores. Pods send it as JSON.
 type answer struct {
-	Since    int64 // when the pod's memory begins
-	More     bool  // there are older outcomes
-	Counts   [len(Endings)]int
-	Shadowed int `json:",omitempty"`
-	// Forecasts is Result.Forecasts; nil from a pod of an earlier version.
-	Forecasts *[len(Endings)]int `json:",omitempty"`
-	Serials   []int64            // of the segments that were searched
-	Found     []byte             // a sealed segment, the newest outcome first
+	Since     int64 // when the pod's memory begins
+	More      bool  // there are older outcomes
+	Counts    [len(Endings)]int
+	Shadowed  int `json:",omitempty"`
+	Forecasts [len(Endings)]int
+	Serials   []int64 // of the segments that were searched
+	Found     []byte  // a sealed segment, the newest outcome first
 	// Repeated has Outcome.Repeated in milliseconds, by Outcome.ID.
 	Repeated map[string]int64 `json:",omitempty"`
 	// Forwarded is how many of the delivered ones Result.Shown leaves out.
@@ -49,7 +48,7 @@ type answer struct {
 	CountedSince, SearchedSince int64 `json:",omitempty"`
 	// Steps has the retries.Step of what was counted, in the form of encoding/binary. Another form needs another name.
 	Steps []byte `json:",omitempty"`
-	// Kind repeats Query.Kind. Pods up to 0.8.0 leave it out, and count mail of all kinds.
+	// Kind repeats Query.Kind for pods of 0.12.0, which ignore the counts otherwise.
 	Kind string `json:",omitempty"`
 }
 
@@ -57,7 +56,6 @@ type answer struct {
 type page struct {
 	resultList
 	limit    int
-	asked    *matcher  // for the conditions that pods of earlier versions ignore
 	floor    *position // older outcomes may be missing; nil: none are
 	depthEnd int64     // the latest answer.SearchedSince
 }
@@ -75,9 +73,7 @@ func (p *page) add(a *answer) error {
 		d.read(e) // openSegment has checked it
 		at := position{d.at, d.id}
 		last = &at
-		if p.asked.hasForecast(&d.Outcome) && p.asked.hasScore(&d.Outcome) && p.asked.hasKind(&d.Outcome) {
-			p.insert(at, d)
-		}
+		p.insert(at, d)
 	}
 	if a.More && last != nil {
 		p.raise(*last)

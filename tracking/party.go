@@ -7,7 +7,7 @@ import (
 	"sluice/internal/parse/mailquery"
 )
 
-// A searchQuestion is a Query as pods send it. Pods up to 0.7.0 ignore Aliases, and find the address itself.
+// A searchQuestion is a Query as pods send it.
 type searchQuestion struct {
 	Query
 	Aliases map[string][]string `json:",omitempty"`

@@ -32,11 +32,11 @@ type Query struct {
 	Words []string
 	// Subject is a pasted subject. An outcome that has it matches in place of Words, and of Addresses that it
 	// contains; without either, no other outcome does.
-	// NotSubject leaves out what Subject would find. Pods of earlier versions ignore both.
+	// NotSubject leaves out what Subject would find.
 	Subject, NotSubject string `json:",omitempty"`
-	// MessageID has no angle brackets. Like Subject, it matches in place of Words and Addresses. Pods up to 0.6.0 find nothing by it.
+	// MessageID has no angle brackets. Like Subject, it matches in place of Words and Addresses.
 	MessageID string `json:",omitempty"`
-	// Verdict is an Ending, or verdicts of the log with commas. Pods up to 0.7.0 find nothing for several.
+	// Verdict is an Ending, or verdicts of the log with commas.
 	Verdict string
 	// Hold restricts the search to mail that is held for somebody, whatever happened to it for
 	// others.
@@ -56,7 +56,7 @@ type Query struct {
 	Kind string `json:",omitempty"`
 	// MinScore and MaxScore bound Outcome.Score; both count. Nil: no bound.
 	MinScore, MaxScore *float64 `json:",omitempty"`
-	// Judged restricts the search to mail whose content has come, and that is not Waiting. Pods of earlier versions ignore it.
+	// Judged restricts the search to mail whose content has come, and that is not Waiting.
 	Judged bool `json:",omitempty"`
 	// Attempts requests Outcome.Steps, and that Result.Counts and Result.Shown count the attempts of a message once.
 	Attempts bool `json:",omitempty"`

@@ -222,7 +222,7 @@ func (f *finder) fits(p position) bool {
 
 // answer returns the outcomes that were found, packed for the pod that asked.
 func (f *finder) answer() *answer {
-	a := &answer{Counts: f.counts, Shadowed: f.shadowed, Forecasts: &f.forecasts, Serials: f.serials, More: len(f.mail) > f.limit}
+	a := &answer{Counts: f.counts, Shadowed: f.shadowed, Forecasts: f.forecasts, Serials: f.serials, More: len(f.mail) > f.limit}
 	a.Forwarded, a.CountedSince, a.SearchedSince = f.forwarded, f.countDepth.end(), f.pageDepth.end()
 	a.Steps, _ = binary.Append(nil, binary.LittleEndian, f.steps) // a step has a fixed size
 	var e encoder

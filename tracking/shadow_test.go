@@ -1,32 +1,13 @@
 package tracking
 
 import (
-	"context"
-	"encoding/json"
-	"iter"
 	"testing"
 	"time"
 
-	"sluice/cluster"
 	"sluice/policy"
 )
 
-// An earlierPod answers searches as pods do that do not know Query.Shadow.
-type earlierPod struct{ *Log }
-
-func (earlierPod) Handle(byte, func(context.Context, []byte) []byte) {}
-
-func (p earlierPod) Call(ctx context.Context, _ byte, body []byte, _ ...string) iter.Seq2[cluster.Member, []byte] {
-	return func(yield func(cluster.Member, []byte) bool) {
-		var q Query
-		_ = json.Unmarshal(body, &q)
-		q.Shadow = false
-		body, _ = json.Marshal(q)
-		yield(cluster.Member{Name: "earlier"}, p.answerSearch(ctx, body))
-	}
-}
-
-func TestShadowedMailIsFoundOnEarlierPods(t *testing.T) {
+func TestShadowedMailIsFoundOnAllPods(t *testing.T) {
 	var all []*Outcome
 	for i, a := range []policy.Action{policy.Deliver, policy.Tag, policy.Deliver, policy.Reject, policy.Deliver, policy.Quarantine} {
 		all = append(all, &Outcome{
@@ -34,7 +15,11 @@ func TestShadowedMailIsFoundOnEarlierPods(t *testing.T) {
 			To: []Recipient{{Address: "ann@school.test", Weight: policy.Weight{Action: a}}},
 		})
 	}
-	for name, l := range map[string]*Log{"own": one(Config{}, all...), "earlier": NewLog(one(Config{}).ring, earlierPod{one(Config{}, all...)}, nil)} {
+	logs, _ := pods(atNoon(), "asking", "answering")
+	for _, o := range all {
+		logs[1].ring.Add(o)
+	}
+	for name, l := range map[string]*Log{"own": logs[1], "another's": logs[0]} {
 		got := ""
 		for q := (Query{Owners: everybody, Shadow: true, Limit: 2}); ; {
 			r, err := l.Search(t.Context(), q)

@@ -1,8 +1,6 @@
 package tracking
 
 import (
-	"bytes"
-	"context"
 	"maps"
 	"net/url"
 	"slices"
@@ -12,10 +10,7 @@ import (
 )
 
 func TestShown(t *testing.T) {
-	logs, nodes := pods(atNoon(), "new", "old")
-	nodes[1].Handle(searchCall, func(ctx context.Context, body []byte) []byte {
-		return logs[1].answerSearch(ctx, bytes.ReplaceAll(body, []byte("Shown"), []byte("Unknown")))
-	})
+	logs, _ := pods(atNoon(), "asking", "answering")
 	d, rows, counts := newDepot("eu"), map[Ending][]string{}, map[Ending]int{}
 	for n, c := range []struct {
 		verdict           string
@@ -48,7 +43,7 @@ func TestShown(t *testing.T) {
 		logs[1].ring.Add(o)
 		d.putAs(classSmall, segmentOf(o))
 	}
-	for name, l := range map[string]*Log{"memory": logs[1], "earlier version": logs[0], "store": podOn(atNoon(), d)} {
+	for name, l := range map[string]*Log{"memory": logs[1], "another pod": logs[0], "store": podOn(atNoon(), d)} {
 		for _, e := range Endings {
 			if got := pages(t, l, Query{Owners: everybody, Shown: []Ending{e}, Limit: 2}); !slices.Equal(got, rows[e]) {
 				t.Errorf("%s, %s: got %v, want %v", name, e, got, rows[e])
