@@ -1,7 +1,6 @@
 package oidc
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -296,16 +295,16 @@ func TestWrongCodesAreLimited(t *testing.T) {
 	}
 }
 
-func TestOlderPodsReadAStoredSource(t *testing.T) {
+func TestBothStoredFormsAreRead(t *testing.T) {
+	const head = `{"issuer":"https://id.test","client_id":"a","client_secret":"b"`
+	const one, two = head + `,"required":"staff"}`, head + `}{"required":"staff"}`
 	s := Source{Issuer: "https://id.test", ClientID: "a", ClientSecret: "b", Required: Staff}
-	var older struct {
-		Issuer       string `json:"issuer"`
-		ClientID     string `json:"client_id"`
-		ClientSecret string `json:"client_secret"`
+	if s.Stored() != one {
+		t.Errorf("stored as %s", s.Stored())
 	}
-	d := json.NewDecoder(strings.NewReader(s.Stored()))
-	d.DisallowUnknownFields()
-	if got, wrong := Parse(s.Stored()); got != s || wrong != nil || d.Decode(&older) != nil || older.ClientSecret != "b" {
-		t.Errorf("%s is %v here, and %v for older pods", s.Stored(), got, older)
+	for _, text := range []string{one, two} {
+		if got, wrong := Parse(text); got != s || wrong != nil {
+			t.Errorf("%s is read as %v: %v", text, got, wrong)
+		}
 	}
 }

@@ -12,12 +12,11 @@ import (
 
 // A Source has the settings of one issuer. Its JSON is the setting oidc of the API.
 type Source struct {
-	Issuer       string `json:"issuer"`
-	ClientID     string `json:"client_id"`
-	ClientSecret string `json:"client_secret,omitempty"`
-	Claim        string `json:"claim,omitempty"` // "": email
-	// Required is not in the stored object: see Stored.
-	Required Required `json:"required,omitempty"`
+	Issuer       string   `json:"issuer"`
+	ClientID     string   `json:"client_id"`
+	ClientSecret string   `json:"client_secret,omitempty"`
+	Claim        string   `json:"claim,omitempty"` // "": email
+	Required     Required `json:"required,omitempty"`
 	// CA is PEM text; "": the system's authorities. It comes last, so that the issuer and its secret are in
 	// the same record if the text is split.
 	CA string `json:"ca,omitempty"`
@@ -44,8 +43,8 @@ func Parse(text string) (s Source, _ *SettingError) {
 	} else if err != nil {
 		return Source{}, &SettingError{"", "the keys are issuer, client_id, client_secret, claim, ca and required"}
 	}
-	if d.More() {
-		var more addition
+	if d.More() { // releases up to 0.12.0 have stored this key in a second object
+		var more struct{ Required Required }
 		_ = d.Decode(&more) // Stored has written it
 		s.Required = more.Required
 	}
@@ -58,20 +57,12 @@ func (s Source) Text() string {
 	return string(text)
 }
 
-// An addition has the keys that older pods do not know.
-type addition struct {
-	Required Required `json:"required"`
-}
-
-// Stored is Text for the stores. Older pods refuse an object with an unknown key, but read only the first of two.
+// Stored is Text for the stores, which do not get the default of Required.
 func (s Source) Stored() string {
-	if !s.Required.CoversStaff() {
+	if s.Required == Nobody {
 		s.Required = ""
-		return s.Text()
 	}
-	more, _ := json.Marshal(addition{s.Required}) // only a string
-	s.Required = ""
-	return s.Text() + string(more)
+	return s.Text()
 }
 
 // Check returns all that is wrong with s.
