@@ -28,7 +28,7 @@ type Config struct {
 	// Vault is nil if no message is stored. Only this module can make one.
 	Vault *vaultaccess.Handle
 	// Registers is the number of mailboxes up to which digests are also recorded in a register each,
-	// where pods of older versions look for them. Zero means 4,096.
+	// which outlasts all pods if Redis has it. Zero means 4,096.
 	Registers int
 	// Keys seal the links of digests, and what Stores get.
 	Keys seal.Keys
@@ -102,6 +102,7 @@ func New(c Config) *Desk {
 	}
 	d := &Desk{Config: c, needs: needsOf(c), opened: c.Now()}
 	d.backlog.looking, d.backlog.asked = make(chan struct{}, 1), make(chan time.Time, 1)
+	d.contacts.misses = map[string]int{}
 	d.pods.Handle(logbookCall, d.answerLogbook)
 	return d
 }

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/cluster/shard"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
 	"sluice/policy"
@@ -275,7 +274,7 @@ func TestMoreMailboxesThanRegisters(t *testing.T) {
 		until(t, "1 08:25")
 		w.wantEach("with a pod that starts just after their time", 1200, 0)
 		if len(w.notes) > 0 {
-			t.Errorf("%d registers take the room of older pods", len(w.notes))
+			t.Errorf("%d registers, though not all mailboxes can have one", len(w.notes))
 		}
 		if n := len(w.objects()); n > 6 {
 			t.Errorf("%d objects for 2,400 keys", n)
@@ -503,58 +502,17 @@ func TestMailThatASearchMissedIsListedLater(t *testing.T) {
 	}
 }
 
-// A pod that cannot be called, and has only the registers, stands for a version without a logbook.
-func TestBesidePodWithoutLogbook(t *testing.T) {
+// A pod that has never answered may have sent digests, or be sending them.
+func TestDigestsWaitForAPodThatNeverAnswers(t *testing.T) {
 	inFleet(t, func(t *testing.T, w *fleet) {
-		w.room, w.slow = 0, time.Second
-		old := w.join("pod-0")
-		c := old.config()
-		c.Pods = old.podView
-		w.hold("offer", mailboxes(200)...)
-		until(t, "1 08:00")
-		var running sync.WaitGroup
-		running.Go(func() {
-			r := &round{Desk: New(c), now: time.Now(), pod: "pod-0", crew: shard.Pods{"pod-0"}, since: time.Now(), registers: true}
-			digests, _, _ := r.collect(t.Context(), true)
-			for some := range slices.Chunk(digests, sendersAtOnce) { // it does not give way
-				for _, g := range some {
-					running.Go(func() { r.send(t.Context(), g) })
-				}
-				time.Sleep(time.Second)
-			}
-		})
-		time.Sleep(2500 * time.Millisecond)
-		w.wantPartly(200)
-		next := w.start("pod-1")
-		running.Wait()
-		until(t, "1 12:00")
-		w.wantEach("the new pod comes", 200, 0)
-
-		w.hold("photos", mailboxes(200)...)
-		until(t, "2 08:05")
-		next.kill()
-		New(c).round(t.Context(), time.Now())
-		w.wantEach("the old pod takes over", 200, 0)
-	})
-}
-
-// A pod that starts waits only for those mailboxes that a pod without a logbook had.
-func TestNewPodWaitsOnlyForOlderPod(t *testing.T) {
-	inFleet(t, func(t *testing.T, w *fleet) {
-		w.slow = time.Second
-		w.join("pod-0") // it sends nothing here
+		mute := w.join("pod-0")
 		w.start("pod-1")
 		w.hold("offer", mailboxes(100)...)
-		until(t, "1 08:00")
-		w.start("pod-2")
 		until(t, "1 08:05")
-		n := 0
-		for _, m := range mailboxes(100) {
-			if assigns(shard.Pods{"pod-0", "pod-1"}, m, "pod-1") {
-				n++
-			}
-		}
-		w.wantEach("the share that pod-1 had", n, 0)
+		w.wantEach("beside it", 0, 0)
+		mute.part()
+		until(t, "1 08:10")
+		w.wantEach("once it has gone", 100, 0)
 	})
 }
 

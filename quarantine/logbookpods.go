@@ -35,25 +35,16 @@ type exchange struct {
 	Have  map[uint64]int `json:"have,omitempty"`
 	// Crew is, in an answer, the crew of the round that the pod is in. Empty: it is in none.
 	Crew shard.Pods `json:"crew,omitempty"`
-	// Started is, in an answer, when the pod began its rounds. Zero: not yet.
-	Started time.Time `json:"started,omitzero"`
 	// Request asks a scout for the caller's Share. A pod that cannot be one answers without.
 	Request *shareRequest `json:"request,omitempty"`
 	Share   *podShare     `json:"share,omitempty"`
 }
 
-// contacts is what a pod knows of the other pods that keep a logbook, and what it tells them.
+// contacts is what a pod knows of the other pods, and what it tells them.
 type contacts struct {
-	mu      sync.Mutex     // guards the rest
-	misses  map[string]int // unanswered calls in a row, for each pod that has ever called or answered
-	crew    shard.Pods     // of this pod's round; nil: it is in none
-	started time.Time      // rounds.started
-}
-
-func (c *contacts) setStarted(t time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.started = t
+	mu     sync.Mutex     // guards the rest
+	misses map[string]int // unanswered calls in a row, by pod
+	crew   shard.Pods     // of this pod's round; nil: it is in none
 }
 
 func (c *contacts) setCrew(all shard.Pods) {
@@ -65,34 +56,27 @@ func (c *contacts) setCrew(all shard.Pods) {
 func (c *contacts) heard(pod string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.misses == nil {
-		c.misses = map[string]int{}
-	}
-	c.misses[pod] = 0
+	delete(c.misses, pod)
 }
 
-// missed counts an unanswered call, and reports whether the pod is known to keep a logbook.
-func (c *contacts) missed(pod string) (known bool) {
+func (c *contacts) missed(pod string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	_, known = c.misses[pod]
-	if known {
-		c.misses[pod]++
-	}
-	return known
+	c.misses[pod]++
 }
 
-// answering returns the members that answer calls about the logbook, and forgets pods that have gone.
-func (c *contacts) answering(members []cluster.Member) (names []string) {
+// answering returns those of the other pods that answer calls about the logbook, and forgets pods that have gone.
+func (c *contacts) answering(others []cluster.Member) (names []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for pod, n := range c.misses {
-		if !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.Name == pod }) {
-			delete(c.misses, pod)
-		} else if n < maxMisses {
-			names = append(names, pod)
+	present := map[string]int{}
+	for _, m := range others {
+		present[m.Name] = c.misses[m.Name]
+		if present[m.Name] < maxMisses {
+			names = append(names, m.Name)
 		}
 	}
+	c.misses = present
 	return names
 }
 
@@ -131,7 +115,7 @@ func (d *Desk) answerLogbook(_ context.Context, body []byte) []byte {
 	}
 	// First the crew, then the pages: if the round ends in between, the caller must not miss both.
 	d.contacts.mu.Lock()
-	answer := exchange{Crew: d.contacts.crew, Started: d.contacts.started}
+	answer := exchange{Crew: d.contacts.crew}
 	d.contacts.mu.Unlock()
 	if call.Request != nil {
 		answer.Share = d.answerRequest(call.Pod, call.Request)
@@ -150,41 +134,21 @@ func (d *Desk) answerLogbook(_ context.Context, body []byte) []byte {
 type survey struct {
 	silent bool // one did not answer: pages may be missing
 	rival  bool // one is in a round with another crew, so its mailboxes may be among ours
-
-	older   shard.Pods           // those of a version without a logbook
-	started map[string]time.Time // of the others that have begun their rounds
-}
-
-// olderHad reports whether a mailbox was assigned to a pod without a logbook at a time.
-func (s *survey) olderHad(mailbox string, at time.Time) bool {
-	then := slices.Clone(s.older)
-	for pod, started := range s.started {
-		if started.Add(joinTime).Before(at) {
-			then = append(then, pod)
-		}
-	}
-	return slices.ContainsFunc(s.older, func(pod string) bool { return assigns(then, mailbox, pod) })
 }
 
 // fetchFromPods gets the pages that other pods have. It asks one after the other, so that each page
 // travels once.
 func (d *Desk) fetchFromPods(ctx context.Context, own shard.Pods) (s survey) {
-	s.started = map[string]time.Time{}
 	for _, m := range d.Pods.Members()[1:] {
 		answer, ok := d.fetchFromPod(ctx, m.Name)
 		if !ok {
 			answer, ok = d.fetchFromPod(ctx, m.Name) // a busy pod drops calls
 		}
-		switch {
-		case ok:
-			s.rival = s.rival || len(answer.Crew) > 0 && !slices.Equal(answer.Crew, own)
-			if !answer.Started.IsZero() {
-				s.started[m.Name] = answer.Started
-			}
-		case d.contacts.missed(m.Name) || m.State == cluster.Unreachable:
+		if !ok {
+			d.contacts.missed(m.Name)
 			s.silent = true
-		default:
-			s.older = append(s.older, m.Name)
+		} else if len(answer.Crew) > 0 && !slices.Equal(answer.Crew, own) {
+			s.rival = true
 		}
 	}
 	return s
@@ -205,7 +169,7 @@ func (d *Desk) fetchFromPod(ctx context.Context, pod string) (answer exchange, o
 
 // sendToPods passes pages to the other pods, and reports whether one of them has confirmed all.
 func (d *Desk) sendToPods(ctx context.Context, pages []page) (confirmed bool) {
-	to := d.contacts.answering(d.Pods.Members())
+	to := d.contacts.answering(d.Pods.Members()[1:])
 	for some := range slices.Chunk(pages, pagesAtOnce) {
 		if len(to) == 0 {
 			return false

@@ -10,8 +10,8 @@ import (
 	"sluice/internal/cluster/numbering"
 )
 
-// Versions without a logbook record digests in a register for each mailbox. These are read, and written
-// while there is room, so that such a pod and this one can take over each other's mailboxes.
+// While there is room, digests are also recorded in a register for each mailbox. With Redis and no store, that is the only
+// record that outlasts all pods.
 
 // toldRegister is the kind of the cluster registers that store what earlier digests have listed.
 const toldRegister = numbering.ToldRegister
@@ -25,8 +25,7 @@ const maxTold = 120
 // cluster begins to refuse registers of one kind at about this number.
 const defaultRegisters = 4096
 
-// hasRegistersFor reports whether so many mailboxes can have a register each. If not, none gets one: they
-// would leave no room for those of older pods, which repeat every digest that they cannot record.
+// hasRegistersFor reports whether so many mailboxes can have a register each. If not, none gets one.
 func (d *Desk) hasRegistersFor(mailboxes int) bool {
 	return mailboxes <= cmp.Or(d.Registers, defaultRegisters)
 }

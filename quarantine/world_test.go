@@ -3,7 +3,9 @@ package quarantine
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"iter"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -174,6 +176,20 @@ func (p podView) Members() []cluster.Member {
 }
 
 func (p podView) Remembers() time.Duration { return p.now().Sub(p.began) }
+
+func (podView) Handle(byte, func(context.Context, []byte) []byte) {}
+
+// Call is answered without pages, so that these pods share only registers.
+func (p podView) Call(_ context.Context, _ byte, _ []byte, to ...string) iter.Seq2[cluster.Member, []byte] {
+	return func(yield func(cluster.Member, []byte) bool) {
+		for _, name := range to {
+			answer, _ := json.Marshal(exchange{Format: exchangeFormat, Pod: name, Since: p.now()})
+			if !yield(cluster.Member{Name: name}, answer) {
+				return
+			}
+		}
+	}
+}
 
 func (p podView) Get(_ byte, key [16]byte) ([]byte, bool) {
 	p.mu.Lock()
