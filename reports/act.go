@@ -10,7 +10,7 @@ import (
 type act byte
 
 const (
-	testify  act = iota // evidence, or an implied report: a vote without a record
+	testify  act = iota // evidence: a vote without a record
 	opine               // a report of spam or of ham
 	review              // staff have seen the message, and report nothing
 	withdraw            // the reporter's own reports of this message end
@@ -30,8 +30,6 @@ func (r *Report) findAct() act {
 		return withdraw
 	case r.Undo:
 		return cancel
-	case r.Implied:
-		return testify
 	}
 	return opine
 }

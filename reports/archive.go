@@ -13,7 +13,7 @@ type Archive interface {
 	SaveLater(kind byte, writes ...Write)
 }
 
-// A Write is the arguments of Memory.Put, without the kind.
+// A Write is the arguments of Memory.Save, without the context and the kind.
 type Write = struct {
 	Key   [16]byte
 	Value []byte

@@ -38,13 +38,13 @@ func (a *testArchive) SaveLater(_ byte, writes ...Write) {
 
 // archivedDesk returns a desk with an archive, whose seed follows from the memory's secret.
 func archivedDesk(t *testing.T, m Memory) (*Desk, *testArchive) {
-	key, a := m.Key("seed"), &testArchive{values: map[voteKey][]byte{}}
+	key, a := m.Keys("seed")[0], &testArchive{values: map[voteKey][]byte{}}
 	c, err := fingerprint.New(fingerprint.Config{Memory: 8 << 20, Seed: fingerprint.Seed(key[:])})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
-	return New(Config{Memory: m, Catalogue: c, Seed: fingerprint.Seed(key[:]), Now: time.Now, Archive: a}), a
+	return New(complete(Config{Memory: m, Catalogue: c, Seed: fingerprint.Seed(key[:]), Now: time.Now, Archive: a})), a
 }
 
 // TestArchiveHasAllVotes has a memory so small that some votes find no room.

@@ -8,11 +8,32 @@ import (
 
 	"sluice/cluster"
 	"sluice/fingerprint"
+	"sluice/internal/filter/origin"
+	"sluice/internal/filter/reported"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/testkit/smtptest"
+	"sluice/policy"
 )
 
 // testSeed is that of all pods in these tests.
 var testSeed = fingerprint.Seed{1, 2, 3}
+
+// domainNames makes each domain a tenant of that name, whose addresses never change hands.
+type domainNames struct{}
+
+func (domainNames) TenantOf(domain string) (string, bool) { return domain, true }
+func (domainNames) Mailbox(address string) string         { return address }
+func (domainNames) Addresses(mailbox string) []string     { return []string{mailbox} }
+func (domainNames) TenureOf(owner string) tenure.Tenure {
+	return tenure.Whole(policy.DomainOf(strings.TrimPrefix(owner, policy.TenantOwner)))
+}
+
+// complete adds the records and the origins of a pod.
+func complete(c Config) Config {
+	alone := cluster.New(cluster.Config{})
+	c.Records, c.Origins = &reported.Index{Names: domainNames{}, Counts: alone, Now: c.Now}, origin.New(alone, nil)
+	return c
+}
 
 // newDesk returns the desk of a pod that knows what the others on the same memory know.
 func newDesk(t testing.TB, memory *cluster.Peer, clock *testClock) *Desk {
@@ -22,7 +43,7 @@ func newDesk(t testing.TB, memory *cluster.Peer, clock *testClock) *Desk {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
-	d := New(Config{Memory: memory, Catalogue: c, Seed: testSeed, Now: clock.now})
+	d := New(complete(Config{Memory: memory, Catalogue: c, Seed: testSeed, Now: clock.now}))
 	d.Renew()
 	return d
 }

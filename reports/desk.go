@@ -2,43 +2,41 @@ package reports
 
 import (
 	"context"
-	"iter"
 	"time"
 
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/fingerprint"
+	"sluice/internal/cluster/journal"
 	"sluice/internal/filter/origin"
 	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
 	"sluice/store/seal"
 )
 
-// A Config is the configuration of a Desk. All fields are required, except Archive and those after it.
+// A Config is the configuration of a Desk. All fields are required, except Archive and Heard.
 type Config struct {
 	Memory    Memory
 	Catalogue *fingerprint.Catalogue
 	Seed      fingerprint.Seed // of the catalogue
+	Records   *reported.Index  // gets the record of each report
+	Origins   *origin.Memory   // has recent messages
 	Now       func() time.Time
 	Archive   Archive // nil: votes last as long as the Memory
-	// Heard is called for each report that is saved, unless it is implied, or repeats or withdraws one.
-	// It must not wait.
+	// Heard is called for each report that is saved, unless it repeats or withdraws one. It must not wait.
 	Heard func(Report)
-	// Records gets the record of each report, and Origins has recent messages. Only the program itself can set them.
-	// Without Records the Desk keeps them to itself, and adds what a report says of a sender to the Memory for good.
-	Records *reported.Index
-	Origins *origin.Memory
 }
 
 // A Memory is the memory that all pods share. *cluster.Peer implements it.
 type Memory interface {
-	// Put, Get, All and Changed access values that all pods have.
-	Put(kind byte, key [16]byte, value []byte, life time.Duration)
-	Get(kind byte, key [16]byte) (value []byte, ok bool)
-	All(kind byte) iter.Seq2[[16]byte, []byte]
+	sender.Memory
+	// Save, ReadSince and Changed access values that all pods have, and ReportRoom says how many fit.
+	Save(ctx context.Context, kind byte, key [16]byte, value []byte, life time.Duration) error
+	ReadSince(ctx context.Context, kind byte, since journal.Position, f func(key [16]byte, value []byte, left time.Duration)) (journal.Reading, error)
 	Changed(kind byte) <-chan struct{}
-	// Key returns a secret that is the same for all pods.
-	Key(purpose string) [32]byte
+	ReportRoom() (room int, isRedisFull bool)
+	// Keys returns a key for each secret of the pods, the present one first.
+	Keys(purpose string) [][32]byte
 	// Count adds to the reputation of a network or a domain.
 	Count(subject []byte, good, bad, unknown float32)
 }
@@ -50,7 +48,6 @@ type Desk struct {
 	receipts *sealer
 	queue    chan *evidence
 	origins  *origin.Memory
-	labels   sender.Memory // nil: the Memory has none
 
 	teach func(context.Context, Lesson) // nil: nobody else learns
 }
@@ -63,20 +60,14 @@ const receiptsPurpose = "receipts"
 
 // New returns a Desk without votes. Renew reads them.
 func New(c Config) *Desk {
-	n := needsOf(c.Memory)
-	key := c.Memory.Key(receiptsPurpose)
-	secrets := [][]byte{key[:]}
-	for _, other := range n.secrets.Keys(receiptsPurpose)[1:] {
-		secrets = append(secrets, other[:])
+	var secrets [][]byte
+	for _, key := range c.Memory.Keys(receiptsPurpose) {
+		secrets = append(secrets, key[:])
 	}
-	d := &Desk{
-		book: newBook(c, n.registers), config: c, origins: c.Origins, labels: n.labels,
+	return &Desk{
+		book: newBook(c), config: c, origins: c.Origins,
 		receipts: &sealer{seal.New(secrets...), c.Now}, queue: make(chan *evidence, mostQueued),
 	}
-	if d.origins == nil {
-		d.origins = origin.New(n.pods, nil)
-	}
-	return d
 }
 
 // Run enters queued evidence, and updates the catalogue from all pods' votes, until ctx ends.
@@ -118,8 +109,6 @@ type Report struct {
 	// ID is the message's id, if a receipt or the pod that judged it confirms that. Otherwise it is empty.
 	ID string
 
-	// Implied means that nobody has reported the message, so its vote gets no record. The program itself never sets it.
-	Implied bool
 	// Submission is for the program itself. It may be nil.
 	Submission *reported.Submission
 
@@ -173,9 +162,6 @@ func (d *Desk) noteResult(r *Report, a act, result Result) {
 	count(r.Ham, result)
 	if a == opine && d.config.Heard != nil && (result == Counted || result == Unknown || result == Empty) {
 		d.config.Heard(*r)
-	}
-	if a == opine && result == Counted && d.config.Records == nil {
-		d.countForGood(r)
 	}
 }
 

@@ -187,7 +187,7 @@ func TestTenant(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, user := range []string{"a", "b", "c"} {
+	for _, user := range []string{"a", "c", "d"} { // b's own report would tag b's copies
 		if r := pass(t, d, nil, both); len(r.about) != 0 {
 			t.Errorf("before %s's report: %v", user, r.about)
 		}
@@ -276,7 +276,7 @@ func (s site) report(message []byte, users ...string) {
 
 // TestReportsAndSenders: what reports of one text do to its next copies.
 func TestReportsAndSenders(t *testing.T) {
-	operator, one, three := []string{""}, []string{"a"}, []string{"a", "b", "c"}
+	operator, one, three := []string{""}, []string{"a"}, []string{"a", "c", "d"} // not the recipient
 	for _, c := range []struct {
 		name    string
 		senders string // a letter for each message; the last is reported

@@ -27,8 +27,8 @@ const mostDisguises = 3
 // tagDisguised tags the message for those who have reported its author under another name than its Writer. Otherwise he
 // could escape their reports through a forwarder, or by new customers of a service that he only pretends to be.
 func (s *scanner) tagDisguised(from sender.Sender) {
-	x := s.module.Desk.config.Records
-	if x == nil || from.Writer() == "" || from.Role != sender.PassedOn && from.Role != sender.Learned {
+	x := s.module.Desk.records
+	if from.Writer() == "" || from.Role != sender.PassedOn && from.Role != sender.Learned {
 		return
 	}
 	m := s.describe(from)

@@ -273,7 +273,7 @@ func TestDistrustedUserIsStillProtected(t *testing.T) {
 // putOldVote stores a vote as releases up to 0.4.0 do.
 func (d *Desk) putOldVote(v vote) {
 	v.Campaign = v.Sketch.ID()
-	d.config.Memory.Put(register, d.keyOf(&v), v.append(nil), voteLife)
+	d.config.Memory.(*cluster.Peer).Put(register, d.keyOf(&v), v.append(nil), voteLife)
 }
 
 func TestVotesOfEarlierReleases(t *testing.T) {

@@ -29,8 +29,7 @@ func newRoomyDesk(t testing.TB, m Memory, a Archive, now func() time.Time) roomy
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
-	x := &reported.Index{Names: domainNames{}, Counts: cluster.New(cluster.Config{}), Now: now}
-	d := roomyDesk{New(Config{Memory: m, Catalogue: c, Seed: testSeed, Now: now, Archive: a, Records: x}), t}
+	d := roomyDesk{New(complete(Config{Memory: m, Catalogue: c, Seed: testSeed, Now: now, Archive: a})), t}
 	d.Renew()
 	return d
 }
@@ -63,7 +62,7 @@ func (d roomyDesk) checkWhole() {
 	}
 }
 
-func countRegisters(m Memory) int { return len(maps.Collect(m.All(register))) }
+func countRegisters(m *cluster.Peer) int { return len(maps.Collect(m.All(register))) }
 
 // ticking returns a clock that shows another time whenever it is read.
 func ticking() func() time.Time {
@@ -247,21 +246,22 @@ func TestReportsStopGrowingInAFullRedis(t *testing.T) {
 		m.isFull = n >= 500
 		d.say(fmt.Sprint("u", n%50), n, false)
 	}
-	if used := countRegisters(m); used < 1000 || used > 1002+mostSpare {
+	if used := countRegisters(m.Peer); used < 1000 || used > 1002+mostSpare {
 		t.Errorf("there were 1000 registers, and are %d", used)
 	}
 }
 
-// A tightMemory has only the methods of Memory, and room for so many values.
+// A tightMemory has room for so many values, but reports more.
 type tightMemory struct {
-	Memory
+	*cluster.Peer
 	room int
 }
 
-func (m tightMemory) Put(kind byte, key [16]byte, value []byte, life time.Duration) {
-	if _, has := m.Get(kind, key); has || countRegisters(m) < m.room {
-		m.Memory.Put(kind, key, value, life)
+func (m tightMemory) Save(ctx context.Context, kind byte, key [16]byte, value []byte, life time.Duration) error {
+	if _, has := m.Get(kind, key); !has && len(value) > 0 && countRegisters(m.Peer) >= m.room {
+		return cluster.ErrNoRoom
 	}
+	return m.Peer.Save(ctx, kind, key, value, life)
 }
 
 func TestRefusedReportLeavesNothing(t *testing.T) {
@@ -277,8 +277,8 @@ func TestRefusedReportLeavesNothing(t *testing.T) {
 			t.Errorf("the same, without waiting: %s", result)
 		}
 	}
-	if countRegisters(m) != 2 || !maps.EqualFunc(maps.Collect(m.All(register)), a.values, bytes.Equal) || d.stateOf(d.message(1)) != state {
-		t.Errorf("%d registers, and %d in the archive", countRegisters(m), len(a.values))
+	if countRegisters(m.Peer) != 2 || !maps.EqualFunc(maps.Collect(m.All(register)), a.values, bytes.Equal) || d.stateOf(d.message(1)) != state {
+		t.Errorf("%d registers, and %d in the archive", countRegisters(m.Peer), len(a.values))
 	}
 }
 

@@ -263,13 +263,3 @@ func TestUndoOfAnOldRulingRestoresVotes(t *testing.T) {
 		t.Errorf("the state is %s", p.stateOf(s))
 	}
 }
-
-// A program without Config.Records gives its modules the Memory alone.
-func TestReportsCountInAPlainMemory(t *testing.T) {
-	memory := cluster.New(cluster.Config{})
-	d := newDesk(t, memory, noon())
-	d.Take(Report{Sketch: d.message(1), Domain: "shop.test"})
-	if _, bad, _ := memory.Reputation([]byte("shop.test")); bad < 0.9 {
-		t.Errorf("the sender has %v bad messages", bad)
-	}
-}
