@@ -1,7 +1,6 @@
 package console
 
 import (
-	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -47,7 +46,7 @@ func TestOverviewDoesNotCountOwnMail(t *testing.T) {
 // An allBlockedSite has every sender on a block list.
 type allBlockedSite struct{ deskSite }
 
-func (allBlockedSite) Listed(string, string, netip.Addr) policy.Listing { return policy.Blocked }
+func (allBlockedSite) ListedFor(string, policy.Origin) policy.Listing { return policy.Blocked }
 
 func TestStoryOfHeldMailAsksTheQuarantine(t *testing.T) {
 	w := newWorld(t)

@@ -19,7 +19,6 @@ const reportWarning = "Staff have reported such mail as spam."
 
 // A reportingSite knows the mail of stocked.lure as a copy of what staff have reported.
 type reportingSite struct {
-	deskSite
 	isReported bool
 	onlyAlone  bool // lists cannot know, as without a fingerprint
 	looks      int
@@ -39,8 +38,8 @@ func (s *reportingSite) FindReportedCopies(_ context.Context, all []backend.Quar
 func holdCopy(t *testing.T, where string) (w *stocked, site *reportingSite, id string) {
 	w = newStocked(t)
 	c := w.desk.Config
-	site = &reportingSite{deskSite: deskSite{w.site}}
-	c.Site = site
+	site = &reportingSite{}
+	c.Copies = site
 	*w.desk = *quarantine.New(c)
 	w.lure(where, "fuzzy.link", false)
 	w.ring.Add(hold(outcome(2*time.Hour, "4F4HGT0NQ0Y8L.1", "held", "bo@club.test", ann), "Club", "Minutes", "learned.score", 11))

@@ -29,14 +29,18 @@ func (s signOutSite) TenureOf(owner string) tenure.Tenure {
 	return t
 }
 
+type signOutDesk struct {
+	deskSite
+	ledger backend.SignOuts
+}
+
+func (s signOutDesk) LastSignOut(address string) tenure.SignOut { return s.ledger.LastSignOut(address) }
+
 func newSignOutWorld(t *testing.T) *signOnWorld {
 	w := newSignOnWorld(t)
 	addFactors(w.Console, w.book.Book)
 	ledger, desk := w.book.People().(backend.SignOuts), w.desk.Config
-	desk.Site = struct {
-		deskSite
-		backend.SignOuts
-	}{deskSite{w.site}, ledger}
+	desk.Site = signOutDesk{deskSite{w.site}, ledger}
 	w.desk = quarantine.New(desk)
 	w.Desk = w.desk
 	w.setSite(signOutSite{wholeSiteOf(w.Console), ledger, w.book.Book})

@@ -42,7 +42,7 @@ func TestAllowIsOfferedOnlyIfPolicyHeedsIt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := New(Config{Site: advisedWorld{w, p}, Records: w.book})
+		d := New(Config{Site: advisedWorld{w, p}, Records: w.book, Pods: podView{}})
 		if got := d.AllowEntry(h); got != c.want || got == "" && d.whyUnlisted(&h, Options{Allow: true}) != sayOverruled {
 			t.Errorf("%+v: %q", c, got)
 		}

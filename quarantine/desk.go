@@ -3,11 +3,14 @@ package quarantine
 import (
 	"context"
 	"errors"
+	"iter"
 	"log/slog"
-	"net/netip"
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/tenant/tenure"
+	"sluice/internal/ui/backend"
+	"sluice/internal/ui/remedy"
 	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
 	"sluice/settings"
@@ -23,6 +26,10 @@ type Config struct {
 	Mail    Mail
 	Records Records
 	Pods    Pods
+	// Copies is nil if no message gets a warning that staff have reported such mail.
+	Copies backend.ReportedCopies
+	// Watcher is nil if nobody shows how digests go.
+	Watcher Watcher
 	// Stores keep what digests have listed. The zero value: only the pods do.
 	Stores store.Set
 	// Vault is nil if no message is stored. Only this module can make one.
@@ -56,7 +63,23 @@ type Site interface {
 	// route's name.
 	Quarantine(mailbox string) string
 	// Listed returns what all lists for a mailbox say now about a sender.
-	Listed(mailbox, sender string, peer netip.Addr) policy.Listing
+	ListedFor(mailbox string, o policy.Origin) policy.Listing
+	// IsShared reports whether anybody can get an address at a domain.
+	IsShared(domain string) bool
+	// Adviser returns what knows whether an entry in a list would work.
+	Adviser() remedy.Adviser
+	// Tenure returns which mail of an owner is the present owner's, or nil if all is.
+	Tenure(owner string) *tracking.Tenure
+	// LastSignOut is that of tenure.Ledger.
+	LastSignOut(address string) tenure.SignOut
+	// MayList reports whether the user of a mailbox may allow and block senders.
+	MayList(mailbox string) bool
+	// MayRelease reports whether the user of a mailbox may release what is held for its score.
+	MayRelease(mailbox string) bool
+	// IsHeard reports whether there are staff to mail about a mailbox's requests.
+	IsHeard(mailbox string) bool
+	// EarlyDigests reports whether mail that waits with its sender gets digests outside the planned times.
+	EarlyDigests() bool
 	// Plan returns when a mailbox gets digests.
 	Plan(mailbox string) Plan
 	// Plans returns the plans of all mailboxes, each once.
@@ -72,27 +95,47 @@ type Mail interface {
 type Records interface {
 	Get(owner, kind, name string) (settings.Record, bool)
 	Put(ctx context.Context, who string, changes ...settings.Change) error
+	All(kind string) iter.Seq[settings.Record]
+	// Incomplete reports whether records may be missing, because no store has answered yet.
+	Incomplete() bool
 }
 
 // Pods are this pod and the others, with the registers that they share. *cluster.Peer implements
 // it.
 type Pods interface {
 	Members() []cluster.Member
+	Expected() int
 	Remembers() time.Duration
-	Get(kind byte, key [16]byte) (value []byte, ok bool)
+	Lookup(ctx context.Context, kind byte, key [16]byte) (value []byte, ok bool, err error)
 	Put(kind byte, key [16]byte, value []byte, life time.Duration)
+	Call(ctx context.Context, kind byte, body []byte, to ...string) iter.Seq2[cluster.Member, []byte]
+	Handle(kind byte, f func(ctx context.Context, body []byte) []byte)
 }
+
+// A Watcher shows operators why digests do not leave.
+type Watcher interface {
+	BeginRound()
+	// EndRound gets what has held digests up, or nil.
+	EndRound(obstacle error)
+	// NoteDigest gets whether a server has taken a digest.
+	NoteDigest(isTaken bool)
+}
+
+type noWatcher struct{}
+
+func (noWatcher) BeginRound()     {}
+func (noWatcher) EndRound(error)  {}
+func (noWatcher) NoteDigest(bool) {}
 
 // A Desk lists held mail and carries out what people decide about it.
 type Desk struct {
 	Config
-	needs
 	rounds
 
 	opened time.Time
 }
 
-// New returns a Desk. Its Site, Records and Pods must not be replaced afterwards.
+// New returns a Desk.
 func New(c Config) *Desk {
 	if c.Now == nil {
 		c.Now = time.Now
@@ -100,10 +143,13 @@ func New(c Config) *Desk {
 	if c.Log == nil {
 		c.Log = slog.Default()
 	}
-	d := &Desk{Config: c, needs: needsOf(c), opened: c.Now()}
+	if c.Watcher == nil {
+		c.Watcher = noWatcher{}
+	}
+	d := &Desk{Config: c, opened: c.Now()}
 	d.backlog.looking, d.backlog.asked = make(chan struct{}, 1), make(chan time.Time, 1)
 	d.contacts.misses = map[string]int{}
-	d.pods.Handle(logbookCall, d.answerLogbook)
+	d.Pods.Handle(logbookCall, d.answerLogbook)
 	return d
 }
 

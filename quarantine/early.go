@@ -20,7 +20,7 @@ const (
 
 // lastEarly returns the latest time for early digests up to now, or zero if they are off.
 func (d *Desk) lastEarly(now time.Time) time.Time {
-	if !d.site.EarlyDigests() {
+	if !d.Site.EarlyDigests() {
 		return time.Time{}
 	}
 	return now.Truncate(earlyEvery)

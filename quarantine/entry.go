@@ -6,23 +6,6 @@ import (
 	"sluice/tracking"
 )
 
-// An OriginSite is a Site whose lists are compared with From as well.
-type OriginSite interface {
-	// ListedFor is Site.Listed for an Origin.
-	ListedFor(mailbox string, o policy.Origin) policy.Listing
-	// IsShared reports whether anybody can get an address at a domain.
-	IsShared(domain string) bool
-}
-
-// SharedBy returns the method IsShared of a site that is an OriginSite. For another, no domain is
-// shared.
-func SharedBy(site any) func(domain string) bool {
-	if s, ok := site.(OriginSite); ok {
-		return s.IsShared
-	}
-	return func(string) bool { return false }
-}
-
 // authorOf returns the author of a held message. Earlier versions kept only what mail programs
 // show, and no proof.
 func authorOf(o *tracking.Outcome) policy.Author {
@@ -42,7 +25,7 @@ func (h *Held) origin() policy.Origin {
 
 // listed returns what the mailbox's lists say now about a message.
 func (d *Desk) listed(h *Held) policy.Listing {
-	return d.site.ListedFor(h.Rcpt, h.origin())
+	return d.Site.ListedFor(h.Rcpt, h.origin())
 }
 
 // AllowEntry returns the list entry with which the sender's next message is not held, or "" if there
@@ -52,14 +35,14 @@ func (d *Desk) AllowEntry(h Held) string {
 		return ""
 	}
 	entry := d.nameAllowed(&h)
-	if entry != "" && d.advising != nil && !d.advising.Adviser().Helps(h.Rcpt, h.origin(), entry) {
+	if entry != "" && !d.Site.Adviser().Helps(h.Rcpt, h.origin(), entry) {
 		return ""
 	}
 	return entry
 }
 
 func (d *Desk) nameAllowed(h *Held) string {
-	return validEntry(h.Rcpt, settings.Allow, h.origin().AllowEntry(d.site.IsShared))
+	return validEntry(h.Rcpt, settings.Allow, h.origin().AllowEntry(d.Site.IsShared))
 }
 
 // BlockEntry returns the list entry that refuses the sender's next message and nobody else's, or ""
@@ -68,7 +51,7 @@ func (d *Desk) BlockEntry(h Held) string {
 	if h.IsUndelivered() || h.IsStray() {
 		return ""
 	}
-	return validEntry(h.Rcpt, settings.Block, h.origin().BlockEntry(d.site.IsShared))
+	return validEntry(h.Rcpt, settings.Block, h.origin().BlockEntry(d.Site.IsShared))
 }
 
 // ListNotes returns a sentence for each of two entries that names the message's mailing list, as nobody expects that of a

@@ -78,7 +78,7 @@ func TestFailedScanIsNoLateVirus(t *testing.T) {
 }
 
 // A lonelySite lets no user release mail, and has no staff.
-type lonelySite struct{}
+type lonelySite struct{ Site }
 
 func (lonelySite) MayRelease(string) bool { return false }
 func (lonelySite) IsHeard(string) bool    { return false }
@@ -95,7 +95,7 @@ func TestAskingIsCalledWhatItIs(t *testing.T) {
 	check(Held{Where: AtSender}, "Deliver")
 	check(Held{Where: AtSender, ByRule: true}, "Ask for this message")
 	check(Held{Where: "spam@school.test"}, "Ask for this message")
-	d.requests = lonelySite{}
+	d.Site = lonelySite{d.Site}
 	check(Held{Where: AtSender}, "Ask for this message")
 	if a, _ := d.Propose(Person{}, Held{}, settings.Ask, Options{}); a.Reply != sayUnheard {
 		t.Error(a.Reply)

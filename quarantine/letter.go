@@ -153,7 +153,7 @@ func (d *Desk) letter(g *digest, to string) *letter {
 		l.More = l.Count("{n} more are held.", laid.more)
 	}
 	// The links also lead to the messages without a row, which no later digest lists.
-	t, mayList := d.makeToken(g, to), d.site.MayList(g.mailbox)
+	t, mayList := d.makeToken(g, to), d.Site.MayList(g.mailbox)
 	if laid.sure > 0 {
 		l.Sure, l.SureLink = l.Count("{n} more are almost certainly spam.", laid.sure), l.URL+d.pathToSure(t, 0)
 	}
@@ -179,7 +179,7 @@ func (d *Desk) letter(g *digest, to string) *letter {
 			l.AtSender++
 		}
 	}
-	if l.AtSender > 0 && d.site.EarlyDigests() {
+	if l.AtSender > 0 && d.Site.EarlyDigests() {
 		l.Schedule = l.Join(l.Schedule, l.Text("Mail that waits on its sender’s server is also announced in between, at most six times a day."))
 	}
 	return l

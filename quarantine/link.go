@@ -71,15 +71,12 @@ func (d *Desk) makeToken(g *digest, to string) token {
 // findSignOut returns the latest sign-out of a token's mailbox and of its reader. 0.8.0 named no reader, so without one
 // all count who get the digests now.
 func (d *Desk) findSignOut(t token) tenure.SignOut {
-	if d.signOuts == nil {
-		return 0
-	}
-	last := d.signOuts.LastSignOut(t.mailbox)
+	last := d.Site.LastSignOut(t.mailbox)
 	if t.reader != "" {
-		return max(last, d.signOuts.LastSignOut(t.reader))
+		return max(last, d.Site.LastSignOut(t.reader))
 	}
 	for _, reader := range listReaders(t.mailbox, d.Site.Plan(t.mailbox)) {
-		last = max(last, d.signOuts.LastSignOut(d.Site.Mailbox(reader)))
+		last = max(last, d.Site.LastSignOut(d.Site.Mailbox(reader)))
 	}
 	return last
 }

@@ -117,22 +117,20 @@ func FuzzToken(f *testing.F) {
 
 type signOuts map[string]tenure.SignOut
 
-func (s signOuts) LastSignOut(address string) tenure.SignOut { return s[address] }
-
 func TestLinkEndsWithItsReader(t *testing.T) {
 	w := newWorld(t, clockAt(at("15 08:00")))
 	readers := []string{tom, "tom@old-school.test"}
 	w.plan = func(string) Plan { return Plan{At: []string{"08:00"}, Members: readers} }
 	w.hold(at("14 09:00"), ann, "photos")
 	d := w.desk("pod-1")
-	d.signOuts = signOuts{tom: 1}
+	w.signOuts = signOuts{tom: 1}
 	d.round(t.Context(), at("15 08:00"))
 	for _, present := range [][]string{readers, nil} {
 		w.plan = func(string) Plan { return Plan{Members: present} }
 		for i, reader := range readers {
 			token := regexp.MustCompile(`Deliver: \S+/q/(\S+)`).FindStringSubmatch(plainText(t, w.sent[i].text))[1]
 			for _, who := range []string{ann, readers[0], readers[1]} {
-				d.signOuts = signOuts{tom: 1, who: tenure.SignOut(at("15 08:30").UnixMicro())}
+				w.signOuts = signOuts{tom: 1, who: tenure.SignOut(at("15 08:30").UnixMicro())}
 				if _, ok, _ := d.Open(t.Context(), token); ok == (who == ann || who == reader) {
 					t.Errorf("readers %v, %s is signed out: the link of %s works: %t", present, who, reader, ok)
 				}
@@ -154,7 +152,7 @@ func TestLinkWithoutAReaderEndsWithThePresentOnes(t *testing.T) {
 		who, when string
 		works     bool
 	}{{ann, "15 07:59", true}, {ann, "15 08:00", false}, {tom, "15 08:30", false}, {"other@school.test", "15 08:30", true}} {
-		d.signOuts = signOuts{c.who: tenure.SignOut(at(c.when).UnixMicro())}
+		w.signOuts = signOuts{c.who: tenure.SignOut(at(c.when).UnixMicro())}
 		if _, ok, _ := d.Open(t.Context(), token); ok != c.works {
 			t.Errorf("%s is signed out at %s: the link works: %t", c.who, c.when, ok)
 		}

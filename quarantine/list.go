@@ -152,13 +152,9 @@ func (d *Desk) listTracked(ctx context.Context, q Query) (Page, error) {
 	return p, nil
 }
 
-// mayHaveRequests reports false if it is known that nobody asks for a message. Each look of staff at Mail wants to know.
+// mayHaveRequests reports whether anybody asks for a message. Each look of staff at Mail wants to know.
 func (d *Desk) mayHaveRequests() bool {
-	all := d.records.All(settings.Ask)
-	if all == nil {
-		return true
-	}
-	for range all {
+	for range d.Records.All(settings.Ask) {
 		return true
 	}
 	return false
@@ -350,7 +346,7 @@ type rows struct {
 // isPresentOwners reports whether mail that came for an address and a tenant at a time belongs to who
 // has the address now.
 func (d *Desk) isPresentOwners(address, tenant string, at time.Time) bool {
-	return d.site.Tenure(address).Covers(tenant, at)
+	return d.Site.Tenure(address).Covers(tenant, at)
 }
 
 // add adds an attempt for one recipient. The newest have to come first.

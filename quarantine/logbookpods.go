@@ -158,7 +158,7 @@ func (d *Desk) fetchFromPods(ctx context.Context, own shard.Pods) (s survey) {
 func (d *Desk) fetchFromPod(ctx context.Context, pod string) (answer exchange, ok bool) {
 	for {
 		ok = false
-		for _, body := range d.pods.Call(ctx, logbookCall, d.encodeExchange(exchange{Fetch: true, Have: d.logbook.lengths()}, nil), pod) {
+		for _, body := range d.Pods.Call(ctx, logbookCall, d.encodeExchange(exchange{Fetch: true, Have: d.logbook.lengths()}, nil), pod) {
 			answer, ok = d.mergeExchange(body)
 		}
 		if !ok || len(answer.Pages) < pagesAtOnce {
@@ -175,7 +175,7 @@ func (d *Desk) sendToPods(ctx context.Context, pages []page) (confirmed bool) {
 			return false
 		}
 		var answered []string
-		for m, body := range d.pods.Call(ctx, logbookCall, d.encodeExchange(exchange{}, some), to...) {
+		for m, body := range d.Pods.Call(ctx, logbookCall, d.encodeExchange(exchange{}, some), to...) {
 			if _, ok := d.mergeExchange(body); ok {
 				answered = append(answered, m.Name)
 			} else {

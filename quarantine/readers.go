@@ -41,6 +41,6 @@ func (r *round) deliverToReaders(ctx context.Context, g *digest) (sent, deferred
 			taken = true
 		}
 	}
-	r.watcher.NoteDigest(taken)
+	r.Watcher.NoteDigest(taken)
 	return taken || sent && !deferred, deferred && !taken
 }

@@ -96,7 +96,7 @@ func (d *Desk) Propose(who Person, h Held, what string, o Options) (a Answer, ch
 		a = Answer{State: Deleted, Reply: sayGone}
 	case h.State == Released:
 		a = Answer{State: Released, Reply: sayReleased}
-	case d.requests != nil && !d.requests.IsHeard(h.Rcpt):
+	case !d.Site.IsHeard(h.Rcpt):
 		a = Answer{State: Asked, Reply: sayUnheard}
 	default:
 		a = Answer{State: Asked, Reply: sayAsked}
@@ -137,7 +137,7 @@ func (h *Held) isElsewhere() bool { return h.Where != AtSender && h.entry == nil
 
 // mustAsk reports whether its recipient can only ask for a message.
 func (d *Desk) mustAsk(h *Held) bool {
-	return h.ByRule || h.isElsewhere() || d.requests != nil && !d.requests.MayRelease(h.Rcpt)
+	return h.ByRule || h.isElsewhere() || !d.Site.MayRelease(h.Rcpt)
 }
 
 // joinAntivirusRules returns Held.scanned.

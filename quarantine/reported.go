@@ -24,7 +24,7 @@ var (
 // warnOfReports adds a warning to the held messages that are copies of what staff have reported. It is looked up each time,
 // so it also reaches mail from before the report, and ends with that.
 func (d *Desk) warnOfReports(ctx context.Context, a allowance, lists ...[]Held) {
-	if d.reports == nil {
+	if d.Copies == nil {
 		return
 	}
 	var rows []*Held
@@ -32,7 +32,7 @@ func (d *Desk) warnOfReports(ctx context.Context, a allowance, lists ...[]Held) 
 	for _, held := range lists {
 		for i := range held {
 			h := &held[i]
-			if h.Mail != "" && (h.entry == nil || h.entry.Shelf == vault.Held) && d.reports.HasStaffReports(h.Rcpt) {
+			if h.Mail != "" && (h.entry == nil || h.entry.Shelf == vault.Held) && d.Copies.HasStaffReports(h.Rcpt) {
 				rows, asked = append(rows, h), append(asked, backend.QuarantinedMail{Mail: h.Mail, Mailbox: h.Rcpt, Entry: h.entry})
 			}
 		}
@@ -42,7 +42,7 @@ func (d *Desk) warnOfReports(ctx context.Context, a allowance, lists ...[]Held) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.wait)
 	defer cancel()
-	for i, isCopy := range d.reports.FindReportedCopies(ctx, asked, a.requests) {
+	for i, isCopy := range d.Copies.FindReportedCopies(ctx, asked, a.requests) {
 		if h := rows[i]; isCopy {
 			h.Reason, h.Phishing = account.WarnOfReport(h.Reason), true
 		}

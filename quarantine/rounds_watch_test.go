@@ -31,7 +31,7 @@ func TestRoundsSayWhatStopsThemAndAFullLogbookDoesNot(t *testing.T) {
 	w.keep(ann, "offer")
 	w.clock = at("15 08:00")
 	d := w.start()
-	d.watcher = seen
+	d.Watcher = seen
 	d.logbook.add(w.clock, make([]uint64, maxKeys))
 	w.store.Set(storetest.Down)
 	if d.round(t.Context(), w.clock); seen.obstacle != errSilent {

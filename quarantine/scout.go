@@ -90,7 +90,7 @@ func (r *round) fetchShare(ctx context.Context, pod string, since time.Time) *po
 	for waited, misses := time.Duration(0), 0; waited < wholeWait && misses < maxMisses; {
 		var s *podShare
 		call := exchange{Request: &shareRequest{Crew: r.crew, Now: r.Now().UTC(), Since: since.UTC(), Next: all.Next}} // JSON drops the seconds of a zone
-		for _, body := range r.pods.Call(ctx, logbookCall, r.encodeExchange(call, nil), pod) {
+		for _, body := range r.Pods.Call(ctx, logbookCall, r.encodeExchange(call, nil), pod) {
 			answer, _ := r.mergeExchange(body)
 			s = answer.Share
 		}

@@ -189,14 +189,13 @@ func (d *Desk) isOwned(mailbox string, owners []string) bool {
 	})
 }
 
-// askedFor returns the ids of the messages that somebody asks for, if the query wants only those and Records can tell.
+// askedFor returns the ids of the messages that somebody asks for, if the query wants only those.
 func (d *Desk) askedFor(q *Query) (asked map[string]bool, known bool) {
-	all := d.records.All(settings.Ask)
-	if all == nil || !q.Asked {
+	if !q.Asked {
 		return nil, false
 	}
 	asked = map[string]bool{}
-	for r := range all {
+	for r := range d.Records.All(settings.Ask) {
 		if d.isOwned(r.Owner, q.Owners) {
 			asked[r.Name] = true
 		}

@@ -41,7 +41,7 @@ type told struct {
 // to the last digest before both the pods' memory and the logbook begin. The latter begins at since.
 // If the register cannot be read, it returns the error and goes by the logbook's beginning alone.
 func (d *Desk) told(ctx context.Context, g *digest, since time.Time) (t told, err error) {
-	b, ok, err := d.pods.Lookup(ctx, toldRegister, d.toldKey(g.mailbox))
+	b, ok, err := d.Pods.Lookup(ctx, toldRegister, d.toldKey(g.mailbox))
 	if !ok || len(b) < 4 {
 		if begins := d.Now().Add(-d.Pods.Remembers()); begins.Before(since) && err == nil {
 			since = begins

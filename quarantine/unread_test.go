@@ -16,12 +16,11 @@ type failingPods struct {
 	down *atomic.Bool
 }
 
-func (p failingPods) Lookup(_ context.Context, kind byte, key [16]byte) ([]byte, bool, error) {
+func (p failingPods) Lookup(ctx context.Context, kind byte, key [16]byte) ([]byte, bool, error) {
 	if p.down.Load() {
 		return nil, false, cluster.ErrRedis
 	}
-	value, ok := p.Get(kind, key)
-	return value, ok, nil
+	return p.Pods.Lookup(ctx, kind, key)
 }
 
 // A register that cannot be read may say that another pod has sent the digest.
@@ -30,7 +29,6 @@ func TestDigestWaitsForRegisters(t *testing.T) {
 		var down atomic.Bool
 		d := w.desk("pod-1")
 		d.Pods = failingPods{d.Pods, &down}
-		d = New(d.Config)
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		defer running.Wait()

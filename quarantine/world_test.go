@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
-	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +15,8 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/internal/tenant/tenure"
+	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/store/seal"
@@ -43,9 +44,10 @@ type world struct {
 	reply   func(to string) wire.Reply // nil: all mail is taken
 	slow    time.Duration              // how long a server takes to answer
 
-	early   bool
-	plan    func(mailbox string) Plan
-	listing map[string]policy.Listing // by sender
+	early    bool
+	plan     func(mailbox string) Plan
+	listing  map[string]policy.Listing // by sender
+	signOuts signOuts
 }
 
 type sentMail struct {
@@ -151,9 +153,24 @@ func (w *world) Addresses(mailbox string) []string {
 
 func (w *world) Quarantine(string) string { return "spam@school.test" }
 
-func (w *world) Listed(_, sender string, _ netip.Addr) policy.Listing { return w.listing[sender] }
-func (w *world) Plan(mailbox string) Plan                             { return w.plan(mailbox) }
-func (w *world) Plans() []Plan                                        { return []Plan{w.plan(ann), w.plan(tom)} }
+func (w *world) ListedFor(_ string, o policy.Origin) policy.Listing {
+	return w.listing[string(o.Sender.AppendAddress(nil))]
+}
+
+// Adviser knows no settings.
+func (w *world) Adviser() remedy.Adviser {
+	p, _ := policy.New(policy.Settings{}) // they cannot be wrong
+	return remedy.Adviser{Policy: p, Records: w.book.Of}
+}
+
+func (w *world) IsShared(string) bool                      { return false }
+func (w *world) Tenure(string) *tracking.Tenure            { return nil }
+func (w *world) LastSignOut(address string) tenure.SignOut { return w.signOuts[address] }
+func (w *world) MayList(string) bool                       { return true }
+func (w *world) MayRelease(string) bool                    { return true }
+func (w *world) IsHeard(string) bool                       { return true }
+func (w *world) Plan(mailbox string) Plan                  { return w.plan(mailbox) }
+func (w *world) Plans() []Plan                             { return []Plan{w.plan(ann), w.plan(tom)} }
 
 const ann, tom = "ann@school.test", "tom@school.test"
 
@@ -191,11 +208,13 @@ func (p podView) Call(_ context.Context, _ byte, _ []byte, to ...string) iter.Se
 	}
 }
 
-func (p podView) Get(_ byte, key [16]byte) ([]byte, bool) {
+func (podView) Expected() int { return 1 }
+
+func (p podView) Lookup(_ context.Context, _ byte, key [16]byte) ([]byte, bool, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	b, ok := p.notes[key]
-	return b, ok
+	return b, ok, nil
 }
 
 func (p podView) Put(_ byte, key [16]byte, value []byte, _ time.Duration) {

@@ -15,7 +15,7 @@ import (
 func openQuarantine(conf site.Config, here *site.Site, mail *tracking.Log, pod *pod, stores *storage, vault *vaultaccess.Handle, copies *reportedCopies, server mailServer, log *slog.Logger) (*quarantine.Desk, service) {
 	watch := &digestWatch{now: time.Now}
 	held := quarantine.New(quarantine.Config{
-		Site: watchedSite{here, watch, copies}, Mail: mail, Records: here.Book(), Pods: pod, Stores: stores.Set, Vault: vault,
+		Site: here, Mail: mail, Records: here.Book(), Pods: pod, Copies: copies, Watcher: watch, Stores: stores.Set, Vault: vault,
 		Registers: digestRegisters(conf), Keys: stores.keys, Log: log, Deliver: server.Deliver,
 	})
 	return held, service{run: held.Run, problems: watch.problems, gauges: watch.writeGauges}

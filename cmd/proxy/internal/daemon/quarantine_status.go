@@ -8,7 +8,6 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/cmd/proxy/internal/site"
 	"sluice/internal/problem"
 )
 
@@ -20,13 +19,6 @@ const (
 	// digestMemory is how long a failure is reported if no round follows: 25 hours, as digests are daily.
 	digestMemory = 25 * time.Hour
 )
-
-// A watchedSite is the Site of the quarantine, which tells it how rounds of digests go.
-type watchedSite struct {
-	*site.Site
-	*digestWatch
-	*reportedCopies
-}
 
 // A digestWatch knows why this pod's digests do not leave.
 type digestWatch struct {

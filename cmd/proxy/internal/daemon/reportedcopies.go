@@ -23,8 +23,6 @@ type reportedCopies struct {
 	finder    *origin.Finder
 }
 
-var _ backend.ReportedCopies = watchedSite{}
-
 func newReportedCopies(rp *reporting, origins *origin.Memory) *reportedCopies {
 	return &reportedCopies{rp, origins, origin.NewFinder(origins)}
 }

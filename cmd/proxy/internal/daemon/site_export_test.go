@@ -177,7 +177,8 @@ domain_settings:
 		values, _ := json.Marshal(s.InForce(owner))
 		out := fmt.Sprint(string(values), in.Personal(to, policy.Mailbox{}, netip.Addr{}), in.Contact(nil, in.Scope(to)), s.Addresses(owner), s.Mailbox("old@school.test"), tenant.Admins, tenant.Helpdesk)
 		for _, sender := range []string{"x@a.test", "x@spam.test", `"file:x ${file:x}"@c.test`} {
-			out += fmt.Sprint(" ", s.Listed(owner, sender, netip.Addr{}))
+			from, _ := policy.ParseMailbox(sender)
+			out += fmt.Sprint(" ", s.ListedFor(owner, policy.Origin{Sender: from}))
 		}
 		out += fmt.Sprint(in.Scope(to).ProtectedNames(), len(s.OwnLevel("tenant:school").UserRules), len(s.OwnLevel("school.test").Forgive))
 		for _, l := range in.Scope(to).Banned() {

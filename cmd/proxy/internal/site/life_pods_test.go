@@ -149,12 +149,9 @@ func (nothingAtSenders) Search(context.Context, tracking.Query) (tracking.Result
 	return tracking.Result{}, nil
 }
 
-type noPods struct{}
+type noPods struct{ quarantine.Pods }
 
-func (noPods) Members() []cluster.Member                 { return nil }
-func (noPods) Remembers() time.Duration                  { return 0 }
-func (noPods) Get(byte, [16]byte) ([]byte, bool)         { return nil, false }
-func (noPods) Put(byte, [16]byte, []byte, time.Duration) {}
+func (noPods) Handle(byte, func(context.Context, []byte) []byte) {}
 
 // ask makes a request, "METHOD PATH BODY", with a token or a cookie, and reads a good answer into v.
 func (p *lifePod) ask(key, request string, v any) (status int) {

@@ -46,7 +46,6 @@ var (
 	_ console.Resolver                                = (*Site)(nil)
 	_ backend.Site[console.Tenant, console.DNSRecord] = (*Site)(nil)
 	_ quarantine.Site                                 = (*Site)(nil)
-	_ backend.DeskSite                                = (*Site)(nil)
 )
 
 // A Site has the configuration in force.

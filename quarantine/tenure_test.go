@@ -7,7 +7,7 @@ import (
 	"sluice/tracking"
 )
 
-// A tenuredSite has one tenure for all addresses, and none of the other optional methods.
+// A tenuredSite has one tenure for all addresses.
 type tenuredSite struct {
 	Site
 	tenure tracking.Tenure
