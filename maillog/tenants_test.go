@@ -28,10 +28,12 @@ func TestTenantSeesOnlyItsRecipients(t *testing.T) {
 		"both refuse, in a group": {Tenant: "school", Route: "school", Reply: unknown, Recipients: recipients{boss(550), ann(550), boss(550)}},
 	} {
 		rec.ID, rec.Time = testRecord(t).ID, testRecord(t).Time
-		ring := tracking.New(tracking.Config{Now: func() time.Time { return rec.Time }})
+		ring := tracking.New(tracking.Config{
+			Now:      func() time.Time { return rec.Time },
+			TenureOf: func(owner string) *tracking.Tenure { return map[string]*tracking.Tenure{"boss@main.test": {}}[owner] },
+		})
 		NewTracker(ring, false).Record(&rec)
 		log := tracking.NewLog(ring, nil, nil)
-		log.SetTenures(func(owner string) *tracking.Tenure { return map[string]*tracking.Tenure{"boss@main.test": {}}[owner] })
 		for _, c := range []struct{ owner, tenant, hidden string }{{"tenant:school", "school", "main"}, {"boss@main.test", "", "school"}} {
 			if o, _ := log.Get(t.Context(), rec.ID, c.owner); o == nil || o.Tenant != c.tenant || strings.Contains(fmt.Sprint(o), c.hidden) {
 				t.Errorf("%s: %s sees %v", name, c.owner, o)

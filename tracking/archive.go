@@ -22,9 +22,6 @@ type Archive struct {
 	// Edits has the recent erasures. Whoever else rewrites these objects must do so through it.
 	Edits sealed.Edits
 
-	countTenants func() int // see Log.SetTenants
-	tenantsOf    func(owner string) []string
-
 	once     sync.Once
 	searches [len(allSeries)]chan struct{} // has a value for each search in progress
 	held     heldCache

@@ -49,7 +49,7 @@ func (f *flusher) run(ctx context.Context) {
 func (f *flusher) flush(ctx context.Context) error {
 	for s, ok := f.ring.unstored(); ok; s, ok = f.ring.unstored() {
 		in := f.ring.folderOf(&s)
-		if err := f.put(ctx, in, f.archive.nameWhole(in, &s), &s); err != nil {
+		if err := f.put(ctx, in, f.ring.config.nameWhole(in, &s), &s); err != nil {
 			return err
 		}
 		f.ring.markStored(s.serial)

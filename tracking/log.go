@@ -37,8 +37,6 @@ type Log struct {
 	pods    Pods
 	archive *Archive
 	leaving atomic.Bool // HandOver was called: this pod takes no segments any more
-
-	tenureOf *func(owner string) *Tenure // see SetTenures; a pointer keeps a Log comparable
 }
 
 // A Result is one page of search results.
@@ -216,7 +214,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	}
 	sortPods(result.Pods)
 	if l.archive != nil {
-		m.keys = l.archive.findKeys(m)
+		m.keys = l.ring.config.findKeys(m)
 		if q.Count {
 			stored, whole := l.archive.count(ctx, m, result.CountedSince, searched, &l.ring.config)
 			result.addCounts(stored)

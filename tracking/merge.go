@@ -35,7 +35,7 @@ func (t *tidier) merge(ctx context.Context, f folder, small []object) error {
 			continue
 		}
 		for _, s := range mergeSegments(segments, f.series) {
-			if err := t.own.Put(ctx, t.archive.nameWhole(f, &s), s.octets, 1); err != nil {
+			if err := t.own.Put(ctx, t.log.ring.config.nameWhole(f, &s), s.octets, 1); err != nil {
 				return err
 			}
 		}

@@ -16,9 +16,9 @@ func TestAliasesWidenOnlyTheSearchTerm(t *testing.T) {
 	for _, name := range []string{"ann", "lee", "left", "tom"} {
 		logs[1].ring.Add(&Outcome{ID: name, Time: noon, Tenant: "school", From: "pat@x.test", Verdict: "delivered", To: []Recipient{{Address: name + "@school.test", Code: 250}}})
 	}
-	logs[0].SetTenures(func(owner string) *Tenure {
+	logs[0].ring.config.TenureOf = func(owner string) *Tenure {
 		return map[string]*Tenure{"left@school.test": {"school", noon.Add(time.Hour)}}[owner]
-	})
+	}
 	ctx := mailquery.WithAliases(t.Context(), func(address string) []string {
 		return map[string][]string{ann: {"lee@school.test", "left@school.test"}}[address]
 	})

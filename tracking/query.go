@@ -17,7 +17,7 @@ type Query struct {
 	// ann+shop@school.test), a domain, "tenant:school", or policy.Everybody. Results contain no
 	// other recipients. Without owners nothing is found.
 	Owners []string
-	// Tenures limit some of the owners. Log.Search sets them: see Log.SetTenures.
+	// Tenures limit some of the owners. Log.Search sets them: see Config.TenureOf.
 	Tenures map[string]*Tenure `json:",omitempty"`
 
 	IDs []string // of transactions or sessions; one must match

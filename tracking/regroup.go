@@ -69,17 +69,8 @@ func (o *object) hasKey(k tenantKey) bool {
 	return tenantKey(o.serial>>firstKeyShift) <= k && k <= tenantKey(o.serial>>lastKeyShift)
 }
 
-// SetTenants makes the Log keep stored mail by tenant, while count returns more than one. A search for an address or a
-// domain that has no Tenure then reads only the mail of the tenants that tenantsOf returns for it, or all mail if that
-// returns none. Call it before the Log is used.
-func (l *Log) SetTenants(count func() int, tenantsOf func(owner string) []string) {
-	if l.archive != nil {
-		l.archive.countTenants, l.archive.tenantsOf = count, tenantsOf
-	}
-}
-
 // findKeys returns the keys of the tenants among whose mail a matcher may find some, or nil for all.
-func (a *Archive) findKeys(m *matcher) (keys []tenantKey) {
+func (c *Config) findKeys(m *matcher) (keys []tenantKey) {
 	if m.all {
 		return nil
 	}
@@ -92,8 +83,8 @@ func (a *Archive) findKeys(m *matcher) (keys []tenantKey) {
 			for _, s := range o.spans {
 				names = append(names, s.Name)
 			}
-		} else if a.tenantsOf != nil {
-			names = a.tenantsOf(o.name)
+		} else if c.TenantsOf != nil {
+			names = c.TenantsOf(o.name)
 		}
 		if len(names) == 0 {
 			return nil
@@ -109,8 +100,8 @@ func (a *Archive) findKeys(m *matcher) (keys []tenantKey) {
 }
 
 // nameWhole is folder.nameWhole, but marks a segment that is enough for two groups if there are several tenants.
-func (a *Archive) nameWhole(f folder, s *segment) string {
-	if f.series == allMail && len(s.octets) >= 2*leastGroup && a.countTenants != nil && a.countTenants() > 1 {
+func (c *Config) nameWhole(f folder, s *segment) string {
+	if f.series == allMail && len(s.octets) >= 2*leastGroup && c.CountTenants != nil && c.CountTenants() > 1 {
 		return f.name(classUngrouped, s.first, s.last, s.serial)
 	}
 	return f.nameWhole(s)

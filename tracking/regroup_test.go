@@ -12,7 +12,7 @@ import (
 // addTenants adds n outcomes of 101 tenants in turn. Every 50th also has a recipient of the tenant "guest", and every
 // 100th one of the main organisation.
 func addTenants(l *Log, n int) {
-	l.SetTenants(func() int { return 102 }, nil)
+	l.ring.config.CountTenants = func() int { return 102 }
 	for i := range n {
 		o := ordinary(i, noon.Add(time.Duration(i)*time.Millisecond-time.Hour))
 		o.Tenant = fmt.Sprint("t", i%101)
@@ -39,10 +39,10 @@ func TestTenantReadsItsGroup(t *testing.T) {
 	d := depotOfTenants(t, n)
 	find := func(owners ...string) (found []string, read int) {
 		l := podOn(atNoon(), d)
-		l.SetTenants(nil, func(owner string) []string { return map[string][]string{"ann@t7.test": {"t7"}}[owner] })
-		l.SetTenures(func(owner string) *Tenure {
+		l.ring.config.TenantsOf = func(owner string) []string { return map[string][]string{"ann@t7.test": {"t7"}}[owner] }
+		l.ring.config.TenureOf = func(owner string) *Tenure {
 			return map[string]*Tenure{"t9.test": {Tenant: "t9"}, "main.test": {}}[owner]
-		})
+		}
 		d.set(0, nil)
 		return ids(t, l, Query{Owners: owners, Limit: maxLimit}), d.octets
 	}
@@ -106,7 +106,7 @@ func TestWhatIsNotRegrouped(t *testing.T) {
 		"one tenant": func(d *depot) *Log {
 			l := podOn(atNoon(), d)
 			addTenants(l, 7000)
-			l.SetTenants(func() int { return 1 }, nil)
+			l.ring.config.CountTenants = func() int { return 1 }
 			flush(t, l)
 			return podOn(atNoon(), d)
 		},

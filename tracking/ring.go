@@ -33,6 +33,14 @@ type Config struct {
 	Pod string
 	// Now is the clock. Nil means time.Now.
 	Now func() time.Time
+
+	// TenureOf returns the Tenure to which a Log limits an owner, or nil. Without it, no owner is limited.
+	TenureOf func(owner string) *Tenure
+	// While CountTenants returns more than one, a Log keeps stored mail by tenant. Nil means one.
+	CountTenants func() int
+	// TenantsOf returns the tenants whose stored mail is read for an address or a domain that has no Tenure.
+	// If it returns none, or is nil, all mail is read.
+	TenantsOf func(owner string) []string
 }
 
 const (

@@ -36,17 +36,14 @@ func anyHas(spans []tenure.Span, tenant string, at time.Time) bool {
 	return slices.ContainsFunc(spans, func(s tenure.Span) bool { return s.Has(tenure.Filing{Tenant: tenant, Time: at}) })
 }
 
-// SetTenures makes searches and WhatIf limit each owner for whom tenureOf returns a Tenure. Call it
-// before the Log is used.
-func (l *Log) SetTenures(tenureOf func(owner string) *Tenure) { l.tenureOf = &tenureOf }
-
 // findTenures returns the value of Query.Tenures.
 func (l *Log) findTenures(owners ...string) (all map[string]*Tenure) {
-	if l.tenureOf == nil {
+	tenureOf := l.ring.config.TenureOf
+	if tenureOf == nil {
 		return nil
 	}
 	for _, owner := range owners {
-		if t := (*l.tenureOf)(owner); t != nil {
+		if t := tenureOf(owner); t != nil {
 			if all == nil {
 				all = map[string]*Tenure{}
 			}

@@ -21,7 +21,7 @@ func TestTenureHidesEarlierMail(t *testing.T) {
 		ring.Add(&o)
 	}
 	log := NewLog(ring, nil, nil)
-	log.SetTenures(func(string) *Tenure { return &Tenure{"heir", now.Add(-200 * time.Minute)} })
+	log.ring.config.TenureOf = func(string) *Tenure { return &Tenure{"heir", now.Add(-200 * time.Minute)} }
 	for owner, want := range map[string][]string{
 		"sue@shop.test": {"own"}, "shop.test": {"own"}, "tenant:heir": {"own"}, policy.Everybody: {"own", "sent", "former", "namesake"},
 	} {

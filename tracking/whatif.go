@@ -135,7 +135,7 @@ func (l *Log) answerWhatIf(ctx context.Context, body []byte) []byte {
 	if json.Unmarshal(body, &q) != nil {
 		return nil
 	}
-	here := &Log{ring: l.ring, tenureOf: l.tenureOf}
+	here := &Log{ring: l.ring}
 	w := here.WhatIf(ctx, []string{q.Owner}, func(to Recipient) policy.Action { return to.Weight.Under(q.Thresholds, to.Score) })
 	var before, after [policy.Actions]int
 	for a := range policy.Action(policy.Actions) {

@@ -27,10 +27,9 @@ func openHistory(conf site.Config, here *site.Site, pod *pod, st *storage, archi
 	ring := tracking.New(tracking.Config{
 		Memory: int(conf.Tracking.Memory), Keep: conf.Tracking.Keep, Hashed: hashed,
 		Key: hash[:], MoreKeys: moreAddressKeys(conf), Pod: pod.Name(), Now: st.clock.Earliest,
+		TenureOf: here.Tenure, TenantsOf: here.FindFilingTenants, CountTenants: func() int { return here.Policy().CountTenants() },
 	})
 	mail := tracking.NewLog(ring, pod, archive)
-	mail.SetTenures(here.Tenure)
-	mail.SetTenants(func() int { return here.Policy().CountTenants() }, here.FindFilingTenants)
 	return mail, maillog.NewTracker(ring, hashed), service{
 		run:  mail.Run,
 		stop: func() { leaveOutcomes(mail, log) },

@@ -83,8 +83,9 @@ func (l *life) start(i int) {
 	}
 	p.Parts = Parts{Log: log, Server: acceptingServer{}, Vault: p.vault, Renewed: func(_, _ *State) {}, Commanded: func() []console.Commanded { return nil }}
 	p.courier = &vaultmail.Courier{Vault: p.vault, Send: l.take, Policy: p.Policy, Ledger: p.Ledger(), Sender: p.Sender}
-	mail := tracking.NewLog(l.history, nil, nil)
-	mail.SetTenures(p.Tenure)
+	keeper := historyKeeper{}
+	tracking.NewLog(l.history, keeper, nil)
+	mail := tracking.NewLog(tracking.New(tracking.Config{Memory: 2 << 20, Now: l.now, TenureOf: p.Tenure}), keeper, nil)
 	desk := quarantine.New(quarantine.Config{
 		Site: p.Site, Mail: nothingAtSenders{}, Records: p.Book(), Pods: noPods{}, Stores: stores, Keys: lifeKeys, Now: l.now, Log: log,
 		Vault: vaultaccess.Wrap(&vaultaccess.Access{
@@ -142,6 +143,21 @@ func (p *lifePod) Handle(kind byte, f func(context.Context, []byte) []byte) {
 }
 
 func (*lifePod) Ready() error { return nil }
+
+// A historyKeeper is a pod that has the whole history, which thus outlasts the others. The first Log to join answers.
+type historyKeeper map[byte]func(context.Context, []byte) []byte
+
+func (k historyKeeper) Handle(kind byte, f func(context.Context, []byte) []byte) {
+	if k[kind] == nil {
+		k[kind] = f
+	}
+}
+
+func (k historyKeeper) Call(ctx context.Context, kind byte, body []byte, _ ...string) iter.Seq2[cluster.Member, []byte] {
+	return func(yield func(cluster.Member, []byte) bool) {
+		yield(cluster.Member{Name: "keeper"}, k[kind](ctx, body))
+	}
+}
 
 type nothingAtSenders struct{}
 
