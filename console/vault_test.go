@@ -20,9 +20,11 @@ import (
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
+	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/store"
@@ -58,8 +60,15 @@ func newStocked(t *testing.T) *stocked {
 	}
 	t.Cleanup(func() { w.vault.Close(context.Background()) })
 	w.key, w.site.stores = key, true
-	w.desk.Vault = vaultaccess.Wrap(&vaultaccess.Access{
+	w.desk.Vault = &vaultaccess.Access{
 		Shelves: w.vault, TenantOf: w.site.TenantOf,
+		TenureOf: func(owner string) tenure.Tenure {
+			tenant, is := strings.CutPrefix(owner, policy.TenantOwner)
+			if !is {
+				tenant, _ = w.site.TenantOf(policy.DomainOf(owner))
+			}
+			return tenure.Whole(tenant)
+		},
 		Release: func(ctx context.Context, e vault.Entry) (r wire.Reply, err error) {
 			err = w.vault.DeliverOnce(ctx, e, func(context.Context, io.Reader) error {
 				if r = w.take(e.Card.Subject); r.Class() != 2 {
@@ -75,7 +84,8 @@ func newStocked(t *testing.T) *stocked {
 		Restore: func(_ context.Context, e vault.Entry, attached bool) (wire.Reply, error) {
 			return w.take(e.Card.Subject + map[bool]string{true: ", attached"}[attached]), nil
 		},
-	})
+	}
+	w.desk.Vault.ReleaseStray = w.desk.Vault.Release
 	return w
 }
 

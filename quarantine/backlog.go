@@ -123,7 +123,7 @@ func (d *Desk) addSurveyed(entries []vault.Entry) {
 
 // addArrivals adds what was held since the last look.
 func (d *Desk) addArrivals(ctx context.Context, now time.Time) error {
-	b, shelves := &d.backlog, d.access().Shelves
+	b, shelves := &d.backlog, d.Vault.Shelves
 	entries := shelves.Walk(ctx, vault.Query{Shelf: vault.Held, Scope: vault.OfAll(), Since: d.oldestStored(now)})
 	if !b.looked.IsZero() && !now.Before(b.looked) {
 		entries = shelves.Arrivals(ctx, b.looked)
@@ -250,12 +250,12 @@ func (d *Desk) findDue(x *box, now time.Time) (mailbox string, due time.Time) {
 
 // listDay returns the entries of a box from a time to the end of its day. It reads cards until one tells the box's address.
 func (d *Desk) listDay(ctx context.Context, name string, x *box, since time.Time) (all []unlisted, _ error) {
-	for e, err := range d.access().Shelves.WalkBox(ctx, name, since) {
+	for e, err := range d.Vault.Shelves.WalkBox(ctx, name, since) {
 		if err != nil {
 			return nil, err
 		}
 		if x.address == "" {
-			if opened, err := d.access().Shelves.Load(ctx, e); err == nil {
+			if opened, err := d.Vault.Shelves.Load(ctx, e); err == nil {
 				x.address = opened.Card.Mailbox
 			} else if !isUnreadable(err) {
 				return nil, err

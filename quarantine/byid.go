@@ -25,7 +25,7 @@ func (d *Desk) listByID(ctx context.Context, q Query) (Page, error) {
 	switch {
 	case strings.Contains(q.ID, "."):
 		return d.listAttempt(ctx, q)
-	case d.Vault != nil && d.access().Shelves.Covers(vault.OfAll(), q.ID):
+	case d.Vault != nil && d.Vault.Shelves.Covers(vault.OfAll(), q.ID):
 		return d.listStored(ctx, q, "", q.Limit)
 	}
 	return d.listTracked(ctx, q)

@@ -32,8 +32,8 @@ type Config struct {
 	Watcher Watcher
 	// Stores keep what digests have listed. The zero value: only the pods do.
 	Stores store.Set
-	// Vault is nil if no message is stored. Only this module can make one.
-	Vault *vaultaccess.Handle
+	// Vault is nil if no message is stored.
+	Vault *vaultaccess.Access
 	// Registers is the number of mailboxes up to which digests are also recorded in a register each,
 	// which outlasts all pods if Redis has it. Zero means 4,096.
 	Registers int

@@ -260,7 +260,7 @@ func (d *Desk) of(mailbox string) search {
 func (d *Desk) withVault(ctx context.Context, mailbox string, since, until time.Time) search {
 	s := d.of(mailbox)
 	if d.Vault != nil {
-		s.stored = d.access().Shelves.Walk(ctx, vault.Query{Shelf: vault.Held, Scope: d.scopeOf(mailbox), Since: since, Until: until})
+		s.stored = d.Vault.Shelves.Walk(ctx, vault.Query{Shelf: vault.Held, Scope: d.scopeOf(mailbox), Since: since, Until: until})
 	}
 	return s
 }

@@ -134,14 +134,14 @@ func (d *Desk) findPeriod(ctx context.Context, r *Restoration) (w workload, err 
 	}
 	w.prefix = strconv.FormatInt(end, 10) + betweenPlaces
 	t := names{d}.TenureOf(r.Mailbox)
-	for e, err := range d.access().Shelves.Walk(ctx, q) {
+	for e, err := range d.Vault.Shelves.Walk(ctx, q) {
 		if errors.Is(err, vault.ErrNext) {
 			return w, ErrAfter
 		}
 		if err != nil {
 			return w, err
 		}
-		if (!t.IsWhole() || !d.access().Shelves.Covers(vault.OfAddresses(r.Mailbox), e.ID)) && d.isOthers(ctx, e, r.Mailbox) {
+		if (!t.IsWhole() || !d.Vault.Shelves.Covers(vault.OfAddresses(r.Mailbox), e.ID)) && d.isOthers(ctx, e, r.Mailbox) {
 			continue
 		}
 		w.count++
@@ -154,7 +154,7 @@ func (d *Desk) findPeriod(ctx context.Context, r *Restoration) (w workload, err 
 
 // isOthers reports whether the card of an entry opens, and is not that of a mailbox's mail.
 func (d *Desk) isOthers(ctx context.Context, e vault.Entry, mailbox string) bool {
-	e, err := d.access().Shelves.Load(ctx, e)
+	e, err := d.Vault.Shelves.Load(ctx, e)
 	h, _ := d.stored(e)
 	return err == nil && (h.IsStray() || h.Rcpt != mailbox)
 }
@@ -172,7 +172,7 @@ func (d *Desk) restoreOne(ctx context.Context, r *Restoration, id string) (f Fai
 	var reply wire.Reply
 	h, err := d.GetStored(ctx, string(vault.Copy), r.Mailbox, id)
 	if err == nil {
-		reply, err = d.access().Restore(ctx, *h.entry, r.Attached)
+		reply, err = d.Vault.Restore(ctx, *h.entry, r.Attached)
 	}
 	f = Failure{ID: id, Subject: h.Subject}
 	for known, why := range unrestorable {

@@ -147,7 +147,7 @@ func (d *Desk) answerRequest(pod string, q *shareRequest) *podShare {
 // scout makes the looks that other pods ask for, until ctx ends.
 func (d *Desk) scout(ctx context.Context) {
 	if d.Vault != nil {
-		d.access().Shelves.WatchHeld(d.addSurveyed)
+		d.Vault.Shelves.WatchHeld(d.addSurveyed)
 	}
 	defer d.backlog.isReady.Store(false)
 	for {

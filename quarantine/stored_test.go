@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/internal/testkit/storetest"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
@@ -39,10 +40,18 @@ func newVaulted(t *testing.T) *vaulted {
 	return w
 }
 
+// schoolVault returns a vault in which all names have always been the school's.
+func schoolVault(v *vault.Vault) *vaultaccess.Access {
+	return &vaultaccess.Access{
+		Shelves: v, TenantOf: func(string) (string, bool) { return "school", true },
+		TenureOf: func(string) tenure.Tenure { return tenure.Whole("school") },
+	}
+}
+
 // start returns the Desk of a pod that starts now.
 func (w *vaulted) start() *Desk {
 	d := w.desk("pod-1")
-	d.Vault = vaultaccess.Wrap(&vaultaccess.Access{Shelves: w.vault, TenantOf: func(string) (string, bool) { return "school", true }})
+	d.Vault = schoolVault(w.vault)
 	d.started, d.lateUntil = w.clock, w.clock.Add(patience)
 	return d
 }

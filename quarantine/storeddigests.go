@@ -19,7 +19,7 @@ func (d *Desk) longestHold() time.Duration {
 	if d.Vault == nil {
 		return listed
 	}
-	return max(listed, d.access().Shelves.Keep(vault.Held))
+	return max(listed, d.Vault.Shelves.Keep(vault.Held))
 }
 
 // storedReach returns how far back digests look in the vault: as far as the logbook knows what they have listed.
@@ -80,7 +80,7 @@ func (r *cardReader) readOne(ctx context.Context, e vault.Entry) {
 	if skip {
 		return
 	}
-	e, err := r.access().Shelves.Load(ctx, e)
+	e, err := r.Vault.Shelves.Load(ctx, e)
 	sketch := sketchText(e.Card.Text)
 	r.mu.Lock()
 	defer r.mu.Unlock()

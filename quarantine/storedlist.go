@@ -115,7 +115,7 @@ func (d *Desk) listStored(ctx context.Context, q Query, next string, size int) (
 		return q.admits(&h) && (q.Mail == "" || q.Mail == e.Card.Tracking) && (mailbox != "" || q.Rcpt == "" || isFrom(h.Rcpt, q.Rcpt)) &&
 			d.isOwned(h.Rcpt, q.Owners) && d.isListed(&h) && q.wants(&h)
 	}
-	found, err := d.access().Shelves.List(ctx, ask)
+	found, err := d.Vault.Shelves.List(ctx, ask)
 	if errors.Is(err, vault.ErrNext) {
 		return Page{}, ErrAfter
 	}
@@ -173,7 +173,7 @@ func (d *Desk) scopeOfOwners(owners []string) vault.Scope {
 		if owner == policy.Everybody {
 			return vault.OfAll()
 		}
-		if _, ours := d.access().TenantOf(policy.DomainOf(owner)); ours || strings.HasPrefix(owner, policy.TenantOwner) {
+		if _, ours := d.Vault.TenantOf(policy.DomainOf(owner)); ours || strings.HasPrefix(owner, policy.TenantOwner) {
 			tenants = append(tenants, names{d}.TenureOf(owner).Names...)
 		}
 	}
@@ -183,7 +183,7 @@ func (d *Desk) scopeOfOwners(owners []string) vault.Scope {
 // isOwned reports whether a mailbox belongs to one of the owners.
 func (d *Desk) isOwned(mailbox string, owners []string) bool {
 	domain := policy.DomainOf(mailbox)
-	tenant, _ := d.access().TenantOf(domain)
+	tenant, _ := d.Vault.TenantOf(domain)
 	return slices.ContainsFunc(owners, func(owner string) bool {
 		return owner == policy.Everybody || owner == policy.TenantOwner+tenant || owner == domain || isAddress(owner) && d.Site.Mailbox(owner) == mailbox
 	})

@@ -45,7 +45,7 @@ func (d *Desk) CarryOut(ctx context.Context, h Held, a Answer, changes []setting
 	}
 	ctx = context.WithoutCancel(ctx)
 	if a.State == Deleted {
-		if err := d.access().Shelves.Remove(ctx, *h.entry); err != nil {
+		if err := d.Vault.Shelves.Remove(ctx, *h.entry); err != nil {
 			return Answer{}, goneOr(err)
 		}
 	} else {
@@ -73,9 +73,9 @@ func (d *Desk) releaseStored(ctx context.Context, h Held) (Answer, error) {
 	if h.State == Released {
 		return Answer{State: Released, Reply: sayBefore}, nil
 	}
-	release := d.access().Release
-	if h.IsStray() && d.access().ReleaseStray != nil {
-		release = d.access().ReleaseStray
+	release := d.Vault.Release
+	if h.IsStray() {
+		release = d.Vault.ReleaseStray
 	}
 	reply, err := release(ctx, *h.entry)
 	for began := time.Now(); errors.Is(err, vault.ErrClaimed) && time.Since(began) < claimWait; { // a second tap

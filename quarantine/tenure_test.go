@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/tenant/tenure"
 	"sluice/tracking"
 )
 
@@ -26,15 +27,18 @@ func TestPreviousTenantsMailIsHidden(t *testing.T) {
 	w.hold(since.Add(time.Minute), ann, "held-since", of("school"))
 	w.hold(since, ann, "held-for-club", of("club"))
 
-	c := w.start().Config
-	for want, site := range map[string]Site{
-		"stored-since held-since": tenuredSite{w.world, tracking.Tenure{Tenant: "school", Since: since}},
-		"stored-since held-since held-for-club stored-before held-before": w.world,
-	} {
-		c.Site = site
-		held, _, err := New(c).List(t.Context(), Query{Owners: []string{ann}})
+	d := w.start()
+	check := func(want string) {
+		t.Helper()
+		held, _, err := d.List(t.Context(), Query{Owners: []string{ann}})
 		if got := subjects(held); err != nil || got != want {
 			t.Errorf("%q, want %q (%v)", got, want, err)
 		}
 	}
+	check("stored-since held-since held-for-club stored-before held-before")
+	limited := tenure.Whole("school")
+	limited.Spans[0].Since = since.UnixMicro()
+	d.Site = tenuredSite{w.world, tracking.Tenure{Tenant: "school", Since: since}}
+	d.Vault.TenureOf = func(string) tenure.Tenure { return limited }
+	check("stored-since held-since")
 }

@@ -183,7 +183,7 @@ func (m Mail) place(ctx context.Context, id string) (string, tenure.Standing, er
 	return mailbox, standing, nil
 }
 
-func (m Mail) access() *vaultaccess.Access { return vaultaccess.Unwrap(m.c.desk().Vault) }
+func (m Mail) access() *vaultaccess.Access { return m.c.desk().Vault }
 
 // Search is List for a query that may have words. Those are looked for in the text only if the query is about
 // one mailbox, whose user then learns of it. Subjects of held mail are no secret from staff.

@@ -9,18 +9,18 @@ import (
 )
 
 // An Access has messages themselves: held mail, copies of delivered mail, and mail that waits for its server.
-// All fields are required, except those that say what nil means.
+// All fields are required.
 type Access struct {
 	Shelves *vault.Vault
 	// TenantOf returns the tenant of a domain. ok is false if no route takes its mail.
 	TenantOf func(domain string) (tenant string, ok bool)
-	// TenureOf is that of tenure.Names. Nil: no name has changed hands.
+	// TenureOf is that of tenure.Names.
 	TenureOf func(owner string) tenure.Tenure
 	// Release delivers a held entry once, and Restore a copy, as it is or attached to a new message. The
 	// reply is that of the recipient's server, or our own refusal. Errors are those of the vault, or a *FlaggedError.
 	Release func(ctx context.Context, e vault.Entry) (wire.Reply, error)
 	Restore func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error)
-	// ReleaseStray is Release for an entry that no user has. Nil: Release is.
+	// ReleaseStray is Release for an entry that no user has.
 	ReleaseStray func(ctx context.Context, e vault.Entry) (wire.Reply, error)
 }
 
@@ -29,12 +29,3 @@ type Access struct {
 type FlaggedError struct{ Rule string }
 
 func (e *FlaggedError) Error() string { return "quarantined again by " + e.Rule }
-
-// A Handle stands for an Access.
-type Handle struct{ access *Access }
-
-// Wrap returns the Handle for a.
-func Wrap(a *Access) *Handle { return &Handle{a} }
-
-// Unwrap returns what Wrap was given.
-func Unwrap(h *Handle) *Access { return h.access }

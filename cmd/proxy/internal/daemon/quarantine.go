@@ -12,7 +12,7 @@ import (
 )
 
 // openQuarantine returns the desk for held mail.
-func openQuarantine(conf site.Config, here *site.Site, mail *tracking.Log, pod *pod, stores *storage, vault *vaultaccess.Handle, copies *reportedCopies, server mailServer, log *slog.Logger) (*quarantine.Desk, service) {
+func openQuarantine(conf site.Config, here *site.Site, mail *tracking.Log, pod *pod, stores *storage, vault *vaultaccess.Access, copies *reportedCopies, server mailServer, log *slog.Logger) (*quarantine.Desk, service) {
 	watch := &digestWatch{now: time.Now}
 	held := quarantine.New(quarantine.Config{
 		Site: here, Mail: mail, Records: here.Book(), Pods: pod, Copies: copies, Watcher: watch, Stores: stores.Set, Vault: vault,

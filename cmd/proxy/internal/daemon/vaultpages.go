@@ -16,12 +16,12 @@ import (
 )
 
 // deskVault returns the vault as the quarantine and the console need it, or nil if there is none.
-func (s *shelving) deskVault(here *site.Site) *vaultaccess.Handle {
+func (s *shelving) deskVault(here *site.Site) *vaultaccess.Access {
 	if s == nil {
 		return nil
 	}
 	courier := s.courier
-	return vaultaccess.Wrap(&vaultaccess.Access{
+	return &vaultaccess.Access{
 		Shelves: s.vault, TenantOf: here.TenantOf, TenureOf: here.TenureOf,
 		Release: func(ctx context.Context, e vault.Entry) (wire.Reply, error) {
 			return replyToPerson(courier.Release(ctx, e))
@@ -32,7 +32,7 @@ func (s *shelving) deskVault(here *site.Site) *vaultaccess.Handle {
 		Restore: func(ctx context.Context, e vault.Entry, attached bool) (wire.Reply, error) {
 			return replyToPerson(courier.Restore(ctx, e, attached))
 		},
-	})
+	}
 }
 
 // replyToPerson turns the courier's own error into a refusal, as the quarantine knows only those of the vault.

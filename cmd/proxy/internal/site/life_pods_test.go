@@ -88,9 +88,9 @@ func (l *life) start(i int) {
 	mail := tracking.NewLog(tracking.New(tracking.Config{Memory: 2 << 20, Now: l.now, TenureOf: p.Tenure}), keeper, nil)
 	desk := quarantine.New(quarantine.Config{
 		Site: p.Site, Mail: nothingAtSenders{}, Records: p.Book(), Pods: noPods{}, Stores: stores, Keys: lifeKeys, Now: l.now, Log: log,
-		Vault: vaultaccess.Wrap(&vaultaccess.Access{
+		Vault: &vaultaccess.Access{
 			Shelves: p.vault, TenantOf: p.TenantOf, TenureOf: p.TenureOf, Release: p.courier.Release, ReleaseStray: p.courier.ReleaseStray, Restore: p.courier.Restore,
-		}),
+		},
 	})
 	p.console = console.New(console.Config{
 		Site: p.Site, Mail: mail, Book: p.Book(), Desk: desk, Keys: lifeKeys, URL: "http://localhost", Now: l.now, Log: log, Operators: p.Operators,
