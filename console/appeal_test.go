@@ -68,9 +68,9 @@ func TestChangesShowRejections(t *testing.T) {
 	w.Report = func(_ context.Context, r Report) (Reported, error) {
 		if r.Ham {
 			w.site.reports.Remove(made.ID)
-		} else if !r.Submission.Gentle {
+		} else if !r.Gentle {
 			w.site.reports.Put(made)
-			r.Submission.Record = made
+			return Reported{Result: "counted", Record: made}, nil
 		}
 		return Reported{Result: "counted"}, nil
 	}

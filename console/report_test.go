@@ -26,6 +26,17 @@ func (v *visitor) upload(message string, fields ...string) (int, string) {
 	return r.Code, text(r)
 }
 
+// asFromPage adds what every report from a page has: it is gentle, and names its operator. r may be nil.
+func asFromPage(r *Report) {
+	if r == nil {
+		return
+	}
+	r.Gentle = true
+	if r.By == "" {
+		r.Staff = "proxy console"
+	}
+}
+
 func TestReportFile(t *testing.T) {
 	w := newWorld(t)
 	var got *Report
@@ -63,6 +74,7 @@ func TestReportFile(t *testing.T) {
 		{"no store", ops, small, []string{"as", "spam"}, errors.New("down"), 503, "Not saved", &Report{}},
 	} {
 		got, fault = nil, c.fault
+		asFromPage(c.want)
 		if c.want != nil {
 			c.want.Message = []byte(c.message)
 		}
@@ -116,6 +128,7 @@ func TestReportFromStory(t *testing.T) {
 		{"a silent pod", ann, annsMail, []string{"as", "spam"}, ErrPodSilent, 503, "does not answer", &Report{ID: annsMail, By: by}},
 	} {
 		got, fault = nil, c.fault
+		asFromPage(c.want)
 		if r := c.who.press("/mail/"+c.id+"/report", c.fields...); r.Code != c.code || !strings.Contains(text(r), c.says) || !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %d, %+v\n%s", c.name, r.Code, got, text(r))
 		}

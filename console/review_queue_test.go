@@ -32,21 +32,20 @@ func (w *world) keepReports(forgotten ...string) {
 		return nil
 	}
 	w.Report = func(_ context.Context, r Report) (Reported, error) {
-		s := r.Submission
-		if w.pass(time.Millisecond); !s.Neutral && slices.Contains(forgotten, r.ID) {
+		if w.pass(time.Millisecond); !r.Neutral && slices.Contains(forgotten, r.ID) {
 			return Reported{}, ErrTooOld
 		}
-		s.Record = &reported.Record{
-			ID: fmt.Sprint(w.now().UnixMilli()), Time: w.now(), Role: reported.Operator, Who: s.Staff, Message: r.ID, Ham: r.Ham,
-			Neutral: s.Neutral, Gentle: s.Gentle, Copies: !s.Neutral,
+		made := &reported.Record{
+			ID: fmt.Sprint(w.now().UnixMilli()), Time: w.now(), Role: reported.Operator, Who: r.Staff, Message: r.ID, Ham: r.Ham,
+			Neutral: r.Neutral, Gentle: r.Gentle, Copies: !r.Neutral,
 		}
-		if s.Staff == "" {
-			s.Record.Role = reported.User
+		if r.Staff == "" {
+			made.Role = reported.User
 		} else if r.By != "" {
-			s.Record.Role, s.Record.Tenant = reported.Staff, strings.TrimSuffix(s.Domain, ".test")
+			made.Role, made.Tenant = reported.Staff, strings.TrimSuffix(r.StaffDomain, ".test")
 		}
-		w.site.reports.Put(s.Record)
-		return Reported{State: "score", Result: "counted"}, nil
+		w.site.reports.Put(made)
+		return Reported{State: "score", Result: "counted", Record: made}, nil
 	}
 }
 

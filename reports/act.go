@@ -6,7 +6,7 @@ import (
 	"sluice/internal/filter/reported"
 )
 
-// An act is what a ballot asks for. The flags of a Report and of its Submission are read here, and nowhere else.
+// An act is what a ballot asks for. The flags of a Report are read here, and nowhere else.
 type act byte
 
 const (
@@ -17,16 +17,11 @@ const (
 	cancel              // his reports of its campaign end, and by an operator everybody's
 )
 
-// submission returns r.Submission, or an empty one.
-func (r *Report) submission() *reported.Submission {
-	return cmp.Or(r.Submission, &reported.Submission{})
-}
-
 func (r *Report) findAct() act {
-	switch s := r.submission(); {
-	case s.Neutral:
+	switch {
+	case r.Neutral:
 		return review
-	case r.Undo && s.Gentle:
+	case r.Undo && r.Gentle:
 		return withdraw
 	case r.Undo:
 		return cancel
@@ -55,11 +50,11 @@ func (d *Desk) makeBallot(r *Report) ballot {
 	}
 	if v.draft.Role == reported.User {
 		v.mailbox = d.records.Names.Mailbox(r.User)
-	} else if r.submission().Gentle && !r.Ham {
+	} else if r.Gentle && !r.Ham {
 		v.Source = byGentle
 		v.draft.Thorough, v.draft.Short = true, r.Sketch != nil && reported.IsShort(r.Sketch)
-		if s := r.submission(); s.TagsCustomer && v.draft.Author != "" {
-			v.draft.TagsCustomer, v.draft.CustomerTenant = true, s.CustomerTenant
+		if r.TagsCustomer && v.draft.Author != "" {
+			v.draft.TagsCustomer, v.draft.CustomerTenant = true, r.CustomerTenant
 		}
 	}
 	return v

@@ -57,7 +57,7 @@ func TestArchiveHasAllVotes(t *testing.T) {
 		d.learn(&evidence{network: "192.0.2.0/24", sketch: s})
 		for _, r := range []Report{{User: "a@y.test", Tenant: "y"}, {}, {Undo: i%2 == 0}} {
 			r.Sketch = s
-			_, _, result, _ := d.Submit(t.Context(), r)
+			_, _, result := d.take(r)
 			results[result]++
 		}
 		if !maps.EqualFunc(maps.Collect(m.All(register)), a.values, bytes.Equal) {
@@ -72,15 +72,15 @@ func TestArchiveHasAllVotes(t *testing.T) {
 func TestNotSavedChangesNothing(t *testing.T) {
 	d, a := archivedDesk(t, cluster.New(cluster.Config{}))
 	known, unknown, released := d.message(1), d.message(2), d.message(3)
-	d.Take(Report{Sketch: known})
+	d.take(Report{Sketch: known})
 	down := errors.New("no store answers")
 	a.save = func() error {
-		d.Take(Report{Sketch: released}) // as a message does, which must not wait
+		d.cast(d.makeBallot(&Report{Sketch: released})) // as a message does, which must not wait
 		return down
 	}
 	for _, r := range []Report{{Sketch: unknown}, {Sketch: known, Undo: true}, {Sketch: known, Ham: true}} {
-		if _, _, result, err := d.Submit(t.Context(), r); result != Failed || err != down {
-			t.Errorf("%s, %v", result, err)
+		if taken, err := d.Take(t.Context(), r); taken.Result != Failed || err != down {
+			t.Errorf("%s, %v", taken.Result, err)
 		}
 	}
 	d.Renew()
@@ -100,10 +100,10 @@ func TestVotesOutlastTheirSecret(t *testing.T) {
 	old, next := bytes.Repeat([]byte("o"), 32), bytes.Repeat([]byte("n"), 32)
 	before, a := archivedDesk(t, cluster.New(cluster.Config{Secrets: [][]byte{old}}))
 	user := func(d *Desk, name string, message uint64) Result {
-		_, _, result := d.Take(Report{Sketch: d.message(message), User: name + "@y.test", Tenant: "y", Domain: "x.test"})
+		_, _, result := d.take(Report{Sketch: d.message(message), User: name + "@y.test", Tenant: "y", Domain: "x.test"})
 		return result
 	}
-	before.Take(Report{Sketch: before.message(1)})
+	before.take(Report{Sketch: before.message(1)})
 	user(before, "a", 2)
 	user(before, "b", 2)
 	id := before.message(2).ID()
@@ -122,7 +122,7 @@ func TestVotesOutlastTheirSecret(t *testing.T) {
 	if state := d.stateOf(d.message(1)); state != fingerprint.Refuse {
 		t.Errorf("an operator's report: %s", state)
 	}
-	if _, state, _ := d.Take(Report{Sketch: d.message(1), Undo: true}); state != fingerprint.None {
+	if _, state, _ := d.take(Report{Sketch: d.message(1), Undo: true}); state != fingerprint.None {
 		t.Errorf("undone: %s", state)
 	}
 	if result := user(d, "a", 2); result != Repeated || d.Refuses(id, "y") {

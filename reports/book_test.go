@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -46,6 +47,12 @@ func newDesk(t testing.TB, memory *cluster.Peer, clock *testClock) *Desk {
 	d := New(complete(Config{Memory: memory, Catalogue: c, Seed: testSeed, Now: clock.now}))
 	d.Renew()
 	return d
+}
+
+// take is Take for an archive that does not fail.
+func (d *Desk) take(r Report) (fingerprint.ID, fingerprint.State, Result) {
+	taken, _ := d.Take(context.Background(), r)
+	return taken.Campaign, taken.State, taken.Result
 }
 
 // message returns the sketch of a text of 80 words, a different one for each seed.
@@ -116,13 +123,13 @@ func TestOperator(t *testing.T) {
 		{"the user insists", Report{User: "a@y.test", Tenant: "y.test"}, fingerprint.None, Repeated},
 	} {
 		c.report.Sketch = s
-		_, state, result := here.Take(c.report)
+		_, state, result := here.take(c.report)
 		there.Renew()
 		if state != c.state || result != c.result || there.stateOf(s) != c.state {
 			t.Errorf("%s: %s, %s, at another pod %s; want %s, %s", c.name, state, result, there.stateOf(s), c.state, c.result)
 		}
 	}
-	if _, _, result := here.Take(Report{Sketch: here.sketch(nil)}); result != Empty {
+	if _, _, result := here.take(Report{Sketch: here.sketch(nil)}); result != Empty {
 		t.Errorf("an empty message: %s", result)
 	}
 }
@@ -131,12 +138,12 @@ func TestOperator(t *testing.T) {
 func TestReportOfFewWords(t *testing.T) {
 	d := newDesk(t, cluster.New(cluster.Config{}), noon())
 	words := strings.Fields("buy cheap pills")
-	if id, state, result := d.Take(Report{Sketch: d.sketch(words)}); id != 0 || state != fingerprint.None || result != Empty {
+	if id, state, result := d.take(Report{Sketch: d.sketch(words)}); id != 0 || state != fingerprint.None || result != Empty {
 		t.Errorf("words alone: %v, %s, %s", id, state, result)
 	}
 	linked := d.sketch(words)
 	linked.Links = []uint64{7}
-	if _, state, result := d.Take(Report{Sketch: linked}); state != fingerprint.Score || result != Counted {
+	if _, state, result := d.take(Report{Sketch: linked}); state != fingerprint.Score || result != Counted {
 		t.Errorf("with a link: %s, %s", state, result)
 	}
 }
@@ -151,14 +158,14 @@ func TestUndoAll(t *testing.T) {
 			words = append(words, fmt.Sprintf("%s%c%c", start, 'a'+i%26, 'a'+i/26))
 		}
 		both = append(both, words...)
-		if _, state, _ := d.Take(Report{Sketch: d.sketch(words)}); state != fingerprint.Refuse {
+		if _, state, _ := d.take(Report{Sketch: d.sketch(words)}); state != fingerprint.Refuse {
 			t.Fatalf("reported: %s", state)
 		}
 	}
 	s := d.sketch(both)
 	for _, r := range []Report{{Undo: true}, {}, {Ham: true}} {
 		r.Sketch = s
-		_, state, _ := d.Take(r)
+		_, state, _ := d.take(r)
 		if now := d.stateOf(s); state != now || (now == fingerprint.Refuse) != (!r.Ham && !r.Undo) {
 			t.Errorf("%+v: %s, and then it is %s", r, state, now)
 		}
@@ -198,7 +205,7 @@ func TestVotes(t *testing.T) {
 			switch v := v.(type) {
 			case Report:
 				v.Sketch = s
-				d.Take(v)
+				d.take(v)
 			case evidence:
 				v.sketch = s
 				d.learn(&v)
@@ -222,14 +229,14 @@ func TestUnheard(t *testing.T) {
 	memory := cluster.New(cluster.Config{Now: clock.now})
 	d := newDesk(t, memory, clock)
 	say := func(n uint64, user string) Result {
-		_, _, result := d.Take(Report{Sketch: d.message(n), User: user, Tenant: "y.test"})
+		_, _, result := d.take(Report{Sketch: d.message(n), User: user, Tenant: "y.test"})
 		return result
 	}
 	for n := range uint64(3) {
 		say(n, "eve@y.test")
 	}
 	for n := range uint64(2) {
-		d.Take(Report{Sketch: d.message(n), Ham: true})
+		d.take(Report{Sketch: d.message(n), Ham: true})
 	}
 	if result := say(9, "eve@y.test"); result != Unheard {
 		t.Errorf("wrong twice: %s", result)
@@ -273,7 +280,7 @@ func TestHostileReporters(t *testing.T) {
 			tenant := fmt.Sprintf("tenant%d.test", i%tenants)
 			hostile[tenant]++
 			// Each trial has users of its own, since a user's votes are limited.
-			_, _, result := d.Take(Report{Sketch: s, User: fmt.Sprintf("u%d-%d@%s", i, trial, tenant), Tenant: tenant, Domain: domain})
+			_, _, result := d.take(Report{Sketch: s, User: fmt.Sprintf("u%d-%d@%s", i, trial, tenant), Tenant: tenant, Domain: domain})
 			if result != Counted {
 				t.Fatal(result)
 			}
@@ -312,7 +319,7 @@ func TestFlood(t *testing.T) {
 		t.Errorf("%d votes by evidence", d.evidence)
 	}
 	for n := range uint64(500) {
-		if _, _, result := d.Take(Report{Sketch: d.message(1<<20 + n)}); result != Counted {
+		if _, _, result := d.take(Report{Sketch: d.message(1<<20 + n)}); result != Counted {
 			t.Fatalf("report %d: %s", n, result)
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"sluice/fingerprint"
-	"sluice/internal/filter/reported"
 	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
@@ -64,7 +63,7 @@ func TestKnownSendersCopyIsOnlyTagged(t *testing.T) {
 
 func TestOperatorRejectsKnownSendersCopy(t *testing.T) {
 	o, text := newAccusingOffice(t, accusers["three users"])
-	o.Take(Report{Sketch: o.send(mailing{from: "a@stranger.test", body: text}).sketch})
+	o.take(Report{Sketch: o.send(mailing{from: "a@stranger.test", body: text}).sketch})
 	o.want("the same without authentication in time", mailing{from: partner, body: text, result: "late"}, policy.Reject)
 	o.want("the partner's copy", mailing{from: partner, body: text}, policy.Reject)
 }
@@ -72,9 +71,9 @@ func TestOperatorRejectsKnownSendersCopy(t *testing.T) {
 func TestOperatorsReportEndsTheLenience(t *testing.T) {
 	o, text := newAccusingOffice(t, accusers["three users"])
 	d := o.send(mailing{from: partner})
-	r := Report{Sketch: d.sketch, Submission: &reported.Submission{}}
+	r := Report{Sketch: d.sketch}
 	o.Trace(t.Context(), &r, d.stored, nil)
-	if _, _, _, err := o.Submit(t.Context(), r); err != nil {
+	if _, err := o.Take(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}
 	o.want("his copy of the users' campaign", mailing{from: partner, body: text}, policy.Reject)

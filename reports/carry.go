@@ -11,22 +11,22 @@ import (
 	"sluice/fingerprint"
 )
 
-// cast carries out a ballot without waiting for the archive. It returns the message's
-// campaign, the campaign's new state, and Counted or why the vote has no effect. follow makes room for it.
-func (b *book) cast(v ballot) (id fingerprint.ID, state fingerprint.State, result Result) {
+// cast carries out a ballot without waiting for the archive. It returns Counted, or why the vote has no effect.
+// follow makes room for it.
+func (b *book) cast(v ballot) Result {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	p := b.makePlan(v)
 	if v.Source.isEvidence() && p.result == Counted && b.isOver(floodShare) {
-		return p.campaign, b.catalogue.State(p.campaign), Full
+		return Full
 	}
 	if result := b.applyAll(p.steps, false); result != Counted {
-		return p.campaign, b.catalogue.State(p.campaign), result
+		return result
 	}
 	for i := range p.steps {
 		b.archive.SaveLater(register, p.steps[i].write())
 	}
-	return p.campaign, b.catalogue.State(p.campaign), p.result
+	return p.result
 }
 
 // carryOut is enact, but older reports give way if there is no room.

@@ -109,8 +109,27 @@ type Report struct {
 	// ID is the message's id, if a receipt or the pod that judged it confirms that. Otherwise it is empty.
 	ID string
 
-	// Submission is for the program itself. It may be nil.
-	Submission *reported.Submission
+	// Staff is the name of the operator or the member of staff who reports. Empty: a user does.
+	Staff string
+	// StaffDomain is a domain of the tenant for which a member of staff reports, and Everywhere as in a reported.Record.
+	StaffDomain string
+	Everywhere  bool
+	// Gentle means that copies of spam are tagged, but never rejected, and that an undo overrules nobody.
+	Gentle bool
+	// TagsCustomer and CustomerTenant are as in a reported.Record. They count only for a gentle report of spam by staff.
+	TagsCustomer   bool
+	CustomerTenant string
+	// Neutral means that staff have reviewed the message, and report nothing. Only its id is needed.
+	Neutral bool
+	// To is the address to which a user's message came. It may be empty.
+	To string
+	// WithPath returns the sketch that a file has if it came with a reverse-path, or nil. Without Return-Path it may have
+	// been taken for a bounce. It may be nil.
+	WithPath func() *fingerprint.Sketch
+	// Like is the ID of an earlier report, which stands in for its message.
+	Like string
+	// LikeCampaign stands in for a forgotten message that is not spam. Its findings name that.
+	LikeCampaign fingerprint.ID
 
 	traced   bool   // Domain is certain, even if it is empty
 	relayed  bool   // Domain is not that of From, but of a list or a service
@@ -121,29 +140,27 @@ type Report struct {
 
 	campaign fingerprint.ID // from whose votes Sketch is; 0: it is the message's own
 
-	message *[]byte // that Trace was given; a pointer keeps a Report comparable
+	message []byte // that Trace was given
 }
 
-// Take enters a report. It returns the message's campaign, that campaign's new state, and a Result.
-// The Archive gets the report later: use Submit if it is confirmed to somebody.
-func (d *Desk) Take(r Report) (id fingerprint.ID, state fingerprint.State, result Result) {
-	by := d.makeBallot(&r)
-	id, state, result = d.cast(by)
-	d.noteResult(&r, by.act, result)
-	return id, limitState(state, r.Sketch), result
+// Taken is what has become of a Report.
+type Taken struct {
+	Campaign fingerprint.ID    // of its message
+	State    fingerprint.State // of that campaign now
+	Result   Result
+	Record   *reported.Record // the report as it is in force, or nil
 }
 
-// Submit is Take, but waits until the Archive has the report. An error is the Archive's. Then the
+// Take enters a report, and waits until the Archive has it. An error is the Archive's. Then the
 // result is Failed, and nothing has changed.
-func (d *Desk) Submit(ctx context.Context, r Report) (id fingerprint.ID, state fingerprint.State, result Result, err error) {
+func (d *Desk) Take(ctx context.Context, r Report) (Taken, error) {
 	d.Renew() // it may answer what another pod has just been told
 	by := d.makeBallot(&r)
 	p, err := d.carryOut(ctx, func() plan { return d.makePlan(by) })
-	r.submission().Record = p.record
 	d.noteResult(&r, by.act, p.result)
 	d.pardonSender(&r, &by, &p)
 	d.teachReport(ctx, r, by.act, &p)
-	return p.campaign, limitState(d.catalogue.State(p.campaign), r.Sketch), p.result, err
+	return Taken{p.campaign, limitState(d.catalogue.State(p.campaign), r.Sketch), p.result, p.record}, err
 }
 
 // limitState returns what a campaign's state means for a copy of the reported message.

@@ -174,7 +174,7 @@ func (m *Mailbox) report(ctx context.Context, ham bool) wire.Reply {
 			continue
 		}
 		r.Ham = ham
-		if _, _, result, _ := m.desk.Submit(ctx, *r); result == Failed || result == Full {
+		if taken, _ := m.desk.Take(ctx, *r); taken.Result == Failed || taken.Result == Full {
 			return replyLater
 		}
 		reply = replyThanks

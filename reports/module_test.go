@@ -160,7 +160,7 @@ func TestReleased(t *testing.T) {
 		mail := passage{client: "192.0.2.1", from: "a@x.test", to: []string{"b@y.test"}, text: textOf(1), outcome: filter.Outcome{Verdict: "delivered"}}
 		f := readForwarded([]byte("X-Sluice-Id: abc.1\r\n" + pass(t, d, nil, mail).fields[0] + "\r\n"))
 		report, _ := d.admit(f, "b@y.test")
-		if _, state, _ := d.Take(Report{Sketch: report.Sketch, User: "b@y.test", Tenant: "y.test"}); state != fingerprint.Score {
+		if _, state, _ := d.take(Report{Sketch: report.Sketch, User: "b@y.test", Tenant: "y.test"}); state != fingerprint.Score {
 			t.Fatalf("one user's report: %s", state)
 		}
 		mail.outcome = filter.Outcome{Verdict: c.verdict, Recipients: []filter.RecipientOutcome{{To: path(t, "c@y.test"), Verdict: c.verdict, Released: c.released}}}
@@ -191,7 +191,7 @@ func TestTenant(t *testing.T) {
 		if r := pass(t, d, nil, both); len(r.about) != 0 {
 			t.Errorf("before %s's report: %v", user, r.about)
 		}
-		d.Take(Report{Sketch: report.Sketch, User: user + "@y.test", Tenant: "y.test"})
+		d.take(Report{Sketch: report.Sketch, User: user + "@y.test", Tenant: "y.test"})
 	}
 	about := pass(t, d, nil, both).about
 	if len(about) != 1 || len(about[0]) != 1 || about[0][0].Rule != "fuzzy.campaign" || about[0][0].Force != policy.Reject {
@@ -215,7 +215,7 @@ func TestSpamOfMany(t *testing.T) {
 		b := d.config.Catalogue.Builder()
 		defer b.Close()
 		b.Text([]byte(text), false)
-		if _, state, _ := d.Take(Report{Sketch: b.Finish()}); state != fingerprint.Refuse {
+		if _, state, _ := d.take(Report{Sketch: b.Finish()}); state != fingerprint.Refuse {
 			t.Errorf("reported: %s", state)
 		}
 	}
@@ -268,7 +268,7 @@ func (s site) report(message []byte, users ...string) {
 			r.User, r.Tenant = user+"@y.test", "y.test"
 		}
 		s.Trace(s.t.Context(), &r, message, nil)
-		if _, _, result := s.Take(r); result != Counted {
+		if _, _, result := s.take(r); result != Counted {
 			s.t.Errorf("the report by %q: %s", user, result)
 		}
 	}
@@ -363,7 +363,7 @@ func TestOpinions(t *testing.T) {
 		r := c.report
 		r.Sketch = s.sketch([]string{textOf(i)})
 		s.Trace(t.Context(), &r, delivered, nil)
-		s.Take(r)
+		s.take(r)
 		if here, there := s.senders.Standing("y.test", name), s.senders.Standing("z.test", name); here != c.here || there != c.there {
 			t.Errorf("%+v: %d and %d", c.report, here, there)
 		}

@@ -22,7 +22,7 @@ func (r *Report) setOrigin(o origin.Origin) {
 }
 
 // Recall adds to a report the sketch and the sender of the message with an id, from the pod that judged it, a store, or
-// what r.Submission names. The error is ErrForgotten or ErrSilent. The caller must know that the reporter may see the message.
+// what r is like. The error is ErrForgotten or ErrSilent. The caller must know that the reporter may see the message.
 func (d *Desk) Recall(ctx context.Context, r *Report, id string) error {
 	o, err := d.origins.Find(ctx, id)
 	if err == nil {
@@ -32,7 +32,7 @@ func (d *Desk) Recall(ctx context.Context, r *Report, id string) error {
 		}
 		err = ErrForgotten // or made by another version
 	}
-	if r.Submission == nil || !d.recallFromVotes(r) {
+	if !d.recallFromVotes(r) {
 		return err
 	}
 	r.ID = id
@@ -43,7 +43,7 @@ func (d *Desk) Recall(ctx context.Context, r *Report, id string) error {
 // the message's. It trusts only the pod that delivered the message, or a receipt: whoever reports can
 // write any other field. shared has the domains that many people share, and may be nil.
 func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sites.List) (traced bool) {
-	r.message = &message
+	r.message = message
 	f := readForwarded(message[:min(len(message), mostHeader)])
 	claimed, ifLearned := sender.Assume(f.from, &f.header, shared)
 	r.author = claimed.Name
@@ -70,10 +70,10 @@ func (d *Desk) Trace(ctx context.Context, r *Report, message []byte, shared *sit
 	return r.traced
 }
 
-// fitSketch reports whether the sketch of a file fits its delivery. It takes that of Submission.WithPath if only that does.
+// fitSketch reports whether the sketch of a file fits its delivery. It takes that of WithPath if only that does.
 func (r *Report) fitSketch(fits func(*fingerprint.Sketch) bool) bool {
-	if withPath := r.submission().WithPath; withPath != nil && !fits(r.Sketch) {
-		if s := withPath(); s != nil && fits(s) {
+	if r.WithPath != nil && !fits(r.Sketch) {
+		if s := r.WithPath(); s != nil && fits(s) {
 			r.Sketch = s
 		}
 	}

@@ -41,7 +41,7 @@ func TestRecall(t *testing.T) {
 	}
 	changed := strings.Replace(textOf(1), "word", "another word", 3)
 	for _, want := range []string{"campaign", ""} {
-		asks.Take(r)
+		asks.take(r)
 		if got, _ := asks.send("other.test", changed); got != want {
 			t.Errorf("undo %t: a copy gets %q, want %q", r.Undo, got, want)
 		}
@@ -65,7 +65,7 @@ func TestRecallRefusedAndEmpty(t *testing.T) {
 		if err := d.Recall(t.Context(), &r, "abc.1"); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, result := d.Take(r); result != want {
+		if _, _, result := d.take(r); result != want {
 			t.Errorf("%.10q: %s, want %s", text, result, want)
 		}
 	}

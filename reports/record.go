@@ -91,9 +91,8 @@ func (b *book) unlist(key voteKey) {
 // draftRecord returns the record of a report, as far as that does not depend on earlier ones.
 func (d *Desk) draftRecord(r *Report) *reported.Record {
 	x := d.records
-	s := r.submission()
 	draft := &reported.Record{
-		Time: d.config.Now().Truncate(time.Microsecond), Ham: r.Ham, Role: reported.Operator, Who: s.Staff, Everywhere: r.User == "" || s.Everywhere,
+		Time: d.config.Now().Truncate(time.Microsecond), Ham: r.Ham, Role: reported.Operator, Who: r.Staff, Everywhere: r.User == "" || r.Everywhere,
 		Message: r.ID, Sender: r.Domain, Relayed: r.relayed, Author: r.address,
 	}
 	if r.Sketch != nil {
@@ -103,9 +102,9 @@ func (d *Desk) draftRecord(r *Report) *reported.Record {
 		draft.Sender, draft.Claimed = r.author, true
 	}
 	if r.User != "" {
-		domain := s.Domain
+		domain := r.StaffDomain
 		draft.Role = reported.Staff
-		if s.Staff == "" {
+		if r.Staff == "" {
 			draft.Role, draft.Who = reported.User, x.Names.Mailbox(r.User)
 			domain = policy.DomainOf(draft.Who)
 		}
@@ -117,7 +116,7 @@ func (d *Desk) draftRecord(r *Report) *reported.Record {
 		if tenant, ours := x.Names.TenantOf(from); filter.RegisteredDomain(from) == filter.RegisteredDomain(domain) || ours && tenant != "" && tenant == draft.Tenant {
 			draft.Author = "" // a colleague's account was stolen for a day
 		}
-		if to := x.Names.Mailbox(s.To); s.To != "" && to != draft.Who && draft.Role == reported.User && !r.Ham {
+		if to := x.Names.Mailbox(r.To); r.To != "" && to != draft.Who && draft.Role == reported.User && !r.Ham {
 			if tenant, ours := x.Names.TenantOf(policy.DomainOf(to)); ours && tenant == draft.Tenant {
 				draft.To = x.Conceal(to)
 			}

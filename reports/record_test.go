@@ -104,16 +104,16 @@ const (
 )
 
 func (p recordingPod) report(m probe, who int, ham bool) (*reported.Record, Result) {
-	s, tenant := &reported.Submission{Gentle: who != asRejecter}, policy.DomainOf(m.to)
-	r := Report{Ham: ham, ID: m.id(), Sketch: p.sketch([]string{textOf(m.text)}), Domain: m.from, address: "news@" + m.from, traced: true, Submission: s}
+	tenant := policy.DomainOf(m.to)
+	r := Report{Ham: ham, ID: m.id(), Sketch: p.sketch([]string{textOf(m.text)}), Domain: m.from, address: "news@" + m.from, traced: true, Gentle: who != asRejecter}
 	switch who {
 	case asRecipient:
 		r.User, r.Tenant = m.to, tenant
 	case asHelpdesk:
-		r.User, r.Tenant, s.Staff, s.Domain = "help", tenant, "help", tenant
+		r.User, r.Tenant, r.Staff, r.StaffDomain = "help", tenant, "help", tenant
 	}
-	_, _, result, _ := p.Submit(p.t.Context(), r)
-	return s.Record, result
+	taken, _ := p.Take(p.t.Context(), r)
+	return taken.Record, taken.Result
 }
 
 func (p recordingPod) listAll() []*reported.Record {
@@ -241,7 +241,7 @@ func TestOneUserFillsOnlyHerShare(t *testing.T) {
 	p.report(his, asRecipient, false)
 	p.report(hers, asRecipient, false)
 	for n := range uint64(1000) {
-		p.Submit(t.Context(), Report{ID: fmt.Sprint(n), Sketch: p.message(n), User: hers.to, Tenant: "y.test"})
+		p.Take(t.Context(), Report{ID: fmt.Sprint(n), Sketch: p.message(n), User: hers.to, Tenant: "y.test"})
 	}
 	if listed, used := len(p.listAll()), len(maps.Collect(memory.All(register))); listed != 201 || used != 402 || p.judge(his, nil).Action != policy.Tag {
 		t.Errorf("%d reports in %d registers", listed, used)
@@ -309,10 +309,10 @@ func TestRepeatedHamDisputesANewCampaign(t *testing.T) {
 
 func TestNeutralRecordOnlySaysReviewed(t *testing.T) {
 	pods := newRecordingPods(t, cluster.New(cluster.Config{}), 2)
-	m, s := probe{from: "shop.test", to: "ann@a.test"}, &reported.Submission{Neutral: true, Gentle: true, Staff: "help", Domain: "a.test"}
+	m := probe{from: "shop.test", to: "ann@a.test"}
 	review := func(id string) Result {
-		_, _, result, _ := pods[0].Submit(t.Context(), Report{ID: id, User: "help", Tenant: "a.test", Submission: s})
-		return result
+		taken, _ := pods[0].Take(t.Context(), Report{ID: id, User: "help", Tenant: "a.test", Neutral: true, Gentle: true, Staff: "help", StaffDomain: "a.test"})
+		return taken.Result
 	}
 	review(m.id())
 	pods[1].Renew()

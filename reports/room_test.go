@@ -37,17 +37,17 @@ func newRoomyDesk(t testing.TB, m Memory, a Archive, now func() time.Time) roomy
 // say reports a message for a user, or for an operator if that is "". It must count, and have its record.
 func (d roomyDesk) say(user string, message int, ham bool) *reported.Record {
 	d.t.Helper()
-	s := &reported.Submission{Gentle: user != ""}
-	r := Report{Ham: ham, ID: fmt.Sprint(message), Sketch: d.message(uint64(message)), Domain: "x.test", address: "news@x.test", traced: true, Submission: s}
+	r := Report{Ham: ham, ID: fmt.Sprint(message), Sketch: d.message(uint64(message)), Domain: "x.test", address: "news@x.test", traced: true, Gentle: user != ""}
 	if user != "" {
 		r.User, r.Tenant = user+"@y.test", "y.test"
 	}
-	_, _, result, err := d.Submit(context.Background(), r)
-	if err != nil || result != Counted && !(ham && result == Unknown) || s.Record == nil {
-		d.t.Errorf("message %d by %q: %s, %v, record %v", message, user, result, err, s.Record)
+	taken, err := d.Take(context.Background(), r)
+	result := taken.Result
+	if err != nil || result != Counted && !(ham && result == Unknown) || taken.Record == nil {
+		d.t.Errorf("message %d by %q: %s, %v, record %v", message, user, result, err, taken.Record)
 		return &reported.Record{}
 	}
-	return s.Record
+	return taken.Record
 }
 
 func (d roomyDesk) has(r *reported.Record) bool { return d.records.Get(r.ID) != nil }
@@ -124,9 +124,9 @@ func TestOperatorsGiveWayLast(t *testing.T) {
 	for n := range 20 {
 		d.say("ann", 201+n, false)
 	}
-	s := &reported.Submission{Neutral: true, Gentle: true, Staff: "help", Domain: "y.test"}
-	if _, _, result, _ := d.Submit(t.Context(), Report{ID: "seen", User: "help", Tenant: "y.test", Submission: s}); result != Counted || !d.has(s.Record) || !d.has(theirs[3]) {
-		t.Errorf("a review: %s", result)
+	review := Report{ID: "seen", User: "help", Tenant: "y.test", Neutral: true, Gentle: true, Staff: "help", StaffDomain: "y.test"}
+	if taken, _ := d.Take(t.Context(), review); taken.Result != Counted || !d.has(taken.Record) || !d.has(theirs[3]) {
+		t.Errorf("a review: %s", taken.Result)
 	}
 }
 
@@ -270,10 +270,10 @@ func TestRefusedReportLeavesNothing(t *testing.T) {
 	d.say("ann", 1, false)
 	state := d.stateOf(d.message(1))
 	for _, r := range []Report{{Sketch: d.message(2), User: "bob@y.test", Tenant: "y.test"}, {Sketch: d.message(1), ID: "2"}} {
-		if _, _, result, _ := d.Submit(t.Context(), r); result != Full {
+		if _, _, result := d.take(r); result != Full {
 			t.Errorf("with room for its vote only: %s", result)
 		}
-		if _, _, result := d.Take(r); result != Full {
+		if result := d.cast(d.makeBallot(&r)); result != Full {
 			t.Errorf("the same, without waiting: %s", result)
 		}
 	}

@@ -155,12 +155,13 @@ func (o *office) send(m mailing) (d delivery) {
 // move reports a message as its recipient does, by a move to Junk or back.
 func (o *office) move(d delivery, ham bool) *reported.Record {
 	o.t.Helper()
-	r := Report{Ham: ham, Sketch: d.sketch, User: d.rcpt, Tenant: policy.DomainOf(d.rcpt), Submission: &reported.Submission{Gentle: true}}
+	r := Report{Ham: ham, Sketch: d.sketch, User: d.rcpt, Tenant: policy.DomainOf(d.rcpt), Gentle: true}
 	o.Trace(o.t.Context(), &r, d.stored, nil)
-	if _, _, _, err := o.Submit(o.t.Context(), r); err != nil {
+	taken, err := o.Take(o.t.Context(), r)
+	if err != nil {
 		o.t.Fatal(err)
 	}
-	return r.Submission.Record
+	return taken.Record
 }
 
 func (o *office) junk(m mailing) *reported.Record { return o.move(o.send(m), false) }
@@ -368,7 +369,7 @@ func TestOthersSpamSpoilsNobody(t *testing.T) {
 func TestReportsOfTheFifthRelease(t *testing.T) {
 	o := newOffice(t)
 	for _, address := range []string{"dse@docusign.net", "news@shop.test"} {
-		o.Take(Report{ID: address, Sketch: o.sketch([]string{o.newText()}), User: "ann@y.test", Tenant: "y.test", Domain: policy.DomainOf(address), address: address, traced: true})
+		o.take(Report{ID: address, Sketch: o.sketch([]string{o.newText()}), User: "ann@y.test", Tenant: "y.test", Domain: policy.DomainOf(address), address: address, traced: true})
 	}
 	o.want("a newsletter", mailing{from: "news@shop.test"}, policy.Tag)
 	o.want("a service's customer", customer("dse@docusign.net", 0), policy.Deliver)

@@ -11,13 +11,13 @@ import (
 // press reports a message as an operator does in the console. With a tenant, it tags the message's customer there.
 func (o *office) press(d delivery, ham bool, tenant string) *reported.Record {
 	o.t.Helper()
-	s := &reported.Submission{Staff: "ops", Gentle: true, TagsCustomer: tenant != "", CustomerTenant: tenant}
-	r := Report{Ham: ham, Sketch: d.sketch, Submission: s}
+	r := Report{Ham: ham, Sketch: d.sketch, Staff: "ops", Gentle: true, TagsCustomer: tenant != "", CustomerTenant: tenant}
 	o.Trace(o.t.Context(), &r, d.stored, nil)
-	if _, _, _, err := o.Submit(o.t.Context(), r); err != nil {
+	taken, err := o.Take(o.t.Context(), r)
+	if err != nil {
 		o.t.Fatal(err)
 	}
-	return s.Record
+	return taken.Record
 }
 
 // makeOld replaces a record by that which 0.8.0 would have stored.

@@ -36,7 +36,7 @@ func TestScamThroughService(t *testing.T) {
 				if err := s.Recall(t.Context(), &r, "abc.1"); err != nil {
 					t.Fatal(err)
 				}
-				s.Take(r)
+				s.take(r)
 			case "file":
 				s.report([]byte(file), "")
 			case "file after a restart":
@@ -50,7 +50,7 @@ func TestScamThroughService(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				fresh.Take(Report{Sketch: sketch, User: "a@y.test", Tenant: "y.test", Domain: r.Domain})
+				fresh.take(Report{Sketch: sketch, User: "a@y.test", Tenant: "y.test", Domain: r.Domain})
 			}
 			for i, pod := range []site{s, fresh} {
 				pod.Renew()

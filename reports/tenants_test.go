@@ -91,7 +91,7 @@ func (h host) write(domain, text string, o *filter.Outcome, tenants ...string) s
 // accuse reports a domain's text in the names of n users of a tenant.
 func (h host) accuse(tenant string, n int, domain, text string) {
 	for i := range n {
-		h.Take(Report{Sketch: h.sketch([]string{text}), User: fmt.Sprintf("u%d@%s", i, tenant), Tenant: tenant, Domain: domain, traced: true})
+		h.take(Report{Sketch: h.sketch([]string{text}), User: fmt.Sprintf("u%d@%s", i, tenant), Tenant: tenant, Domain: domain, traced: true})
 	}
 }
 
@@ -128,8 +128,8 @@ func TestAudience(t *testing.T) {
 		want string
 	}{
 		"disputed within the tenant": {func(h host, s *fingerprint.Sketch) {
-			h.Take(Report{Sketch: s, Ham: true, User: "v@a.test", Tenant: "a.test"})
-			h.Take(Report{Sketch: s, Undo: true, User: "u0@a.test", Tenant: "a.test"})
+			h.take(Report{Sketch: s, Ham: true, User: "v@a.test", Tenant: "a.test"})
+			h.take(Report{Sketch: s, Undo: true, User: "u0@a.test", Tenant: "a.test"})
 		}, ""},
 		"two tenants": {func(h host, _ *fingerprint.Sketch) { h.accuse("b.test", 1, "", textOf(1)) }, ""},
 		"three tenants": {func(h host, _ *fingerprint.Sketch) {
@@ -137,7 +137,7 @@ func TestAudience(t *testing.T) {
 			h.accuse("c.test", 1, "", textOf(1))
 		}, "fuzzy.similar"},
 		"a trap":      {func(h host, s *fingerprint.Sketch) { h.learn(&evidence{network: "n", sketch: s}) }, "fuzzy.similar"},
-		"an operator": {func(h host, s *fingerprint.Sketch) { h.Take(Report{Sketch: s}) }, "fuzzy.campaign"},
+		"an operator": {func(h host, s *fingerprint.Sketch) { h.take(Report{Sketch: s}) }, "fuzzy.campaign"},
 	} {
 		h := newHost(t)
 		h.accuse("a.test", 1, "", textOf(1))
@@ -152,7 +152,7 @@ func TestAudience(t *testing.T) {
 func TestMixedReport(t *testing.T) {
 	h := newHost(t)
 	h.accuse("bad.test", 1, "", textOf(1)+textOf(2))
-	h.Take(Report{Sketch: h.sketch([]string{textOf(1)})})
+	h.take(Report{Sketch: h.sketch([]string{textOf(1)})})
 	if good, spam := h.write("shop.test", textOf(2), nil, "y.test"), h.write("new.test", textOf(1), nil, "y.test"); good != "" || spam != "fuzzy.campaign" {
 		t.Errorf("the good text gets %q, the spam %q", good, spam)
 	}
@@ -179,7 +179,7 @@ func TestUndoPardons(t *testing.T) {
 		time.Sleep(time.Minute)
 		undo := Report{Undo: true, Sketch: h.sketch([]string{textOf(1)})}
 		h.Trace(t.Context(), &undo, []byte("From: a@shop.test\r\n\r\n"), nil)
-		h.Take(undo)
+		h.take(undo)
 		for _, tenant := range []string{"y.test", "z.test"} {
 			if got := h.write("shop.test", textOf(1), nil, tenant); got != "" || h.senders.Standing(tenant, "shop.test") == sender.Reported {
 				t.Errorf("after the undo, for %s: %q", tenant, got)

@@ -66,10 +66,10 @@ func (b *book) isVoteNeeded(v *vote, dropped []*reported.Record) bool {
 	})
 }
 
-// recallFromVotes gives a report the sketch of the earlier report or the campaign that its Submission names, and
+// recallFromVotes gives a report the sketch of the earlier report or the campaign that it is like, and
 // reports whether there is one.
 func (d *Desk) recallFromVotes(r *Report) bool {
-	id, like := r.Submission.Campaign, d.records.Get(r.Submission.Like)
+	id, like := r.LikeCampaign, d.records.Get(r.Like)
 	if like != nil {
 		id = cmp.Or(like.Campaigns...)
 		r.address, r.relayed, r.traced = like.Author, like.Relayed, !like.Claimed && !like.Bare

@@ -186,9 +186,9 @@ func TestUndoLeavesTheTextOfAnotherCampaign(t *testing.T) {
 	var ids []string
 	for _, more := range []string{"", "and a few more words at its end"} {
 		s := p.sketch([]string{shared, more})
-		r := Report{Sketch: s, campaign: s.ID(), Submission: &reported.Submission{}}
-		p.Submit(t.Context(), r)
-		ids = append(ids, r.Submission.Record.ID)
+		r := Report{Sketch: s, campaign: s.ID()}
+		taken, _ := p.Take(t.Context(), r)
+		ids = append(ids, taken.Record.ID)
 	}
 	copied := p.sketch([]string{"Dear Ann", shared})
 	for i, id := range ids {
@@ -243,7 +243,7 @@ func TestMoveBackAtAnotherPodEndsTheReport(t *testing.T) {
 func TestCancelledVotesStayCancelled(t *testing.T) {
 	p, m := newRecordingPods(t, cluster.New(cluster.Config{}), 1)[0], probe{"one.test", "a@y.test", 1, 0}
 	p.report(m, asRecipient, false)
-	p.Submit(t.Context(), Report{Undo: true, Sketch: p.sketch([]string{textOf(1)})})
+	p.Take(t.Context(), Report{Undo: true, Sketch: p.sketch([]string{textOf(1)})})
 	for _, ham := range []bool{false, true} {
 		r, _ := p.report(m, asRejecter, ham)
 		if p.Undo(t.Context(), r.ID); p.judge(probe{"two.test", "b@y.test", 1, 0}, nil).Score != 0 {

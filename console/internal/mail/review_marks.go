@@ -130,8 +130,9 @@ func (c *Pages) markReviewed(q *web.Call, row *tableRow) error {
 	if err != nil {
 		return err
 	}
-	r.ID, r.Submission.Neutral = reviewKeyOf(row.outcome), true
-	if _, err = c.reports.SubmitReport(q, r); err == nil && r.Submission.Record == nil {
+	r.ID, r.Neutral = reviewKeyOf(row.outcome), true
+	done, err := c.reports.SubmitReport(q, r)
+	if err == nil && done.Record == nil {
 		return errManyReviews
 	}
 	return err

@@ -271,7 +271,7 @@ func (c *Pages) rejectCopies(q *web.Call) (any, error) {
 	if r.Ham || !r.Copies {
 		return nil, errNotRejectable
 	}
-	done, err := c.SubmitReport(q, web.Report{ID: r.Message, Submission: &reported.Submission{Staff: q.Who.Name, Like: r.ID}})
+	done, err := c.SubmitReport(q, web.Report{ID: r.Message, Staff: q.Who.Name, Like: r.ID})
 	switch {
 	case err != nil:
 		return nil, err

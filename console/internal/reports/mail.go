@@ -28,15 +28,12 @@ type Reporting struct {
 // one of the message's.
 func (c *Pages) BeginReport(q *web.Call, in Reporting, as, recipient string) (r web.Report, err error) {
 	p, mailbox, domain := q.Who, mailaddr.Fold(strings.TrimSpace(in.Mailbox)), policy.DomainOf(mailaddr.Fold(recipient))
-	r = web.Report{Ham: as == "ham", Undo: in.Undo}
-	if c.backend.ReportDesk() != nil {
-		r.Submission = &reported.Submission{Gentle: in.Gentle || !q.JSON}
-	}
-	switch s := r.Submission; {
-	case s != nil && mailbox == "" && p.All:
-		s.Staff = p.Name
-	case s != nil && mailbox == "" && s.Gentle && c.rights.Over(p, domain) >= web.Helpdesk:
-		r.By, s.Staff, s.Domain, s.Everywhere = p.Name, p.Name, domain, p.SeesAll()
+	r = web.Report{Ham: as == "ham", Undo: in.Undo, Gentle: in.Gentle || !q.JSON}
+	switch {
+	case mailbox == "" && p.All:
+		r.Staff = p.Name
+	case mailbox == "" && r.Gentle && c.backend.ReportDesk() != nil && c.rights.Over(p, domain) >= web.Helpdesk:
+		r.By, r.Staff, r.StaffDomain, r.Everywhere = p.Name, p.Name, domain, p.SeesAll()
 	default:
 		r.By, err = c.rights.PermitReport(p, mailbox)
 	}
@@ -64,12 +61,12 @@ func (c *Pages) ReportMail(q *web.Call, in Reporting, as string, o *tracking.Out
 	}
 	var ended []*reported.Record
 	r.ID = o.ID
-	if r.Submission != nil {
+	if c.backend.ReportDesk() != nil {
 		if c.mayBeInVault(q.Who, o) {
-			r.Submission.Tenant, r.Submission.Arrived = o.Tenant, o.Time
+			r.Tenant, r.Arrived = o.Tenant, o.Time
 		}
-		if s := r.Submission; s.Staff != "" && s.Gentle && !r.Ham && !r.Undo && c.mayTagCustomer(q, o) {
-			s.CustomerTenant, s.TagsCustomer = c.setup.TenantOf(c.ChooseRecipient(o))
+		if r.Staff != "" && r.Gentle && !r.Ham && !r.Undo && c.mayTagCustomer(q, o) {
+			r.CustomerTenant, r.TagsCustomer = c.setup.TenantOf(c.ChooseRecipient(o))
 		}
 		if r.Ham && !r.Undo {
 			ended = c.prepareHam(q.Who, &r, o)
@@ -103,14 +100,14 @@ func (c *Pages) ChooseRecipient(o *tracking.Outcome) string {
 
 // prepareHam gives a report the campaign that has stopped its message, and returns the reports that it ends.
 func (c *Pages) prepareHam(p *web.Person, r *web.Report, o *tracking.Outcome) (ended []*reported.Record) {
-	desk, s := c.backend.ReportDesk(), r.Submission
-	if s.Staff == "" {
+	desk := c.backend.ReportDesk()
+	if r.Staff == "" {
 		p = &web.Person{Mailbox: r.By}
 	}
 	for _, f := range o.Findings {
 		if campaign := reported.CampaignOf(f.Rule, f.Detail); campaign != 0 {
 			if f.Rule == o.Rule {
-				s.Campaign = campaign
+				r.LikeCampaign = campaign
 			}
 			continue
 		}
@@ -120,10 +117,10 @@ func (c *Pages) prepareHam(p *web.Person, r *web.Report, o *tracking.Outcome) (e
 				continue
 			}
 			if cause.TagsCustomer { // it may have no campaign, and names the customer of a forgotten message
-				s.Like = cause.ID
+				r.Like = cause.ID
 				continue
 			}
-			s.Campaign = cmp.Or(s.Campaign, cause.Campaigns[0])
+			r.LikeCampaign = cmp.Or(r.LikeCampaign, cause.Campaigns[0])
 			if cause.Role == reported.User { // among staff the latest word counts anyway
 				others := func(r *reported.Record) bool { return r.Ham || r.Reporter() != cause.Reporter() }
 				ended = append(ended, slices.DeleteFunc(desk.OfCampaign(cause.Campaigns[0]), others)...)

@@ -22,7 +22,7 @@ func DescribeOpinion(r web.Report) string {
 	switch {
 	case r.Undo:
 		return "undone"
-	case r.Submission != nil && r.Submission.Neutral:
+	case r.Neutral:
 		return "reviewed"
 	case r.Ham:
 		return "ham"
@@ -34,8 +34,7 @@ func DescribeOpinion(r web.Report) string {
 type ReportResult struct {
 	web.Reported
 
-	Ham    bool             `json:"-"`
-	Record *reported.Record `json:"-"` // nil: it has none
+	Ham bool `json:"-"`
 	// StaysTagged means that staff want a message, but its customer is still reported.
 	StaysTagged bool `json:"-"`
 }
@@ -120,13 +119,12 @@ func (c *Pages) SubmitReport(q *web.Call, r web.Report) (done ReportResult, err 
 	done.Reported, err = c.report(q.Context(), r)
 	switch {
 	case err == nil:
-		s := cmp.Or(r.Submission, &reported.Submission{})
-		done.Ham, done.Record = r.Ham, s.Record
-		if r.By == "" || s.Staff != "" { // it decides for others
-			c.log.Changes(q, []audit.Change{{Owner: cmp.Or(s.Domain, policy.Everybody), Kind: "report", Name: done.Campaign, After: DescribeOpinion(r)}})
+		done.Ham = r.Ham
+		if r.By == "" || r.Staff != "" { // it decides for others
+			c.log.Changes(q, []audit.Change{{Owner: cmp.Or(r.StaffDomain, policy.Everybody), Kind: "report", Name: done.Campaign, After: DescribeOpinion(r)}})
 		}
 		if r.By == "" {
-			c.noteRejections(q, s.Record, rejections)
+			c.noteRejections(q, done.Record, rejections)
 		}
 		return done, nil
 	case errors.Is(err, web.ErrUnreadable):

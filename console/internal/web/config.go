@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"sluice/fingerprint"
 	"sluice/internal/filter/reported"
 	"sluice/policy"
 	"sluice/quarantine"
@@ -76,8 +77,14 @@ type Report struct {
 	Undo    bool   // it withdraws an earlier report
 	By      string // the mailbox in whose name it is made; "": an operator decides for everybody
 
-	// Submission is set only for the program's own Site, which keeps records of reports.
-	Submission *reported.Submission
+	// Tenant and Arrived are those of the message, to find it in the vault. Arrived is zero if it cannot be there.
+	Tenant  string
+	Arrived time.Time
+
+	// These are as in the Report of package sluice/reports.
+	Staff, StaffDomain, CustomerTenant, Like  string
+	Everywhere, Gentle, TagsCustomer, Neutral bool
+	LikeCampaign                              fingerprint.ID
 }
 
 // Reported is the result of a Report.
@@ -86,6 +93,8 @@ type Reported struct {
 	State    string `json:"state"`        // none, score, disputed or refuse
 	Result   string `json:"result"`       // counted, repeated, unknown, empty or unheard
 	ID       string `json:"id,omitempty"` // of the report in the list of reports
+
+	Record *reported.Record `json:"-"` // the report as it is in force, or nil
 }
 
 // A Reporter takes reports. Its error is one of those below, or means that the report is not saved.

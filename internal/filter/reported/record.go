@@ -205,3 +205,9 @@ func cutText(b []byte) (text string, rest []byte, _ error) {
 	}
 	return string(b[n : n+int(length)]), b[n+int(length):], nil
 }
+
+// Errors of a report or an undo, of which people are told.
+var (
+	ErrNoRoom  = errors.New("there is no room for it")
+	ErrDelayed = errors.New("saved in a store, but not in force yet")
+)

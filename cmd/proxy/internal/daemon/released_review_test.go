@@ -29,7 +29,7 @@ func TestReleasedVotesCount(t *testing.T) {
 		find("reported-by-operator.eml", fingerprint.Refuse)
 		sketch, id := find("reported-by-user.eml", fingerprint.Score)
 		for i, user := range []string{"bea@school.test", "tom@school.test"} {
-			p.reports.desk.Take(reports.Report{Sketch: sketch, User: user, Tenant: "school"})
+			p.reports.desk.Take(t.Context(), reports.Report{Sketch: sketch, User: user, Tenant: "school"})
 			if got := p.reports.desk.Refuses(id, "school"); got != (i == 1) {
 				t.Errorf("after the report of %s it is rejected: %t", user, got)
 			}

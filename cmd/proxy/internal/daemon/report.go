@@ -118,7 +118,7 @@ func (rp *reporting) serveLimits(w http.ResponseWriter, _ *http.Request) {
 
 // serveReport takes a report: a message, with as=spam or as=ham. undo=true takes it back.
 // by=ADDRESS is the user who reports; without it the report is an operator's. gentle=true is
-// reported.Submission.Gentle.
+// reports.Report.Gentle.
 func (rp *reporting) serveReport(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	as, by := q.Get("as"), q.Get("by")
@@ -133,7 +133,7 @@ func (rp *reporting) serveReport(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusBadRequest, "want gentle=true or gentle=false")
 		return
 	}
-	report := reports.Report{Ham: as == "ham", Undo: q.Get("undo") == "true", Submission: &reported.Submission{Gentle: q.Get("gentle") == "true"}}
+	report := reports.Report{Ham: as == "ham", Undo: q.Get("undo") == "true", Gentle: q.Get("gentle") == "true"}
 	most := int64(rp.site.Config().Limits.MaxMessage)
 	message, traced, err := rp.readReport(r.Context(), &report, http.MaxBytesReader(w, r.Body, 2*most)) // bounds reading beyond the limit
 	if _, cut := errors.AsType[*http.MaxBytesError](err); cut || errors.Is(err, mailfile.ErrTooLarge) {
@@ -145,7 +145,7 @@ func (rp *reporting) serveReport(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if by == "" {
-		report.Submission.Staff = site.CommandName
+		report.Staff = site.CommandName
 	} else if !strings.Contains(by, "@") {
 		by = completeLogin(rp.site, by, message)
 	}
@@ -154,7 +154,7 @@ func (rp *reporting) serveReport(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if by != "" && !report.Ham {
-		report.Submission.To = findOtherRecipient(rp.site, report.User, rp.listRecipients(r.Context(), report.ID), message)
+		report.To = findOtherRecipient(rp.site, report.User, rp.listRecipients(r.Context(), report.ID), message)
 	}
 	switch done, err := rp.submitReport(r.Context(), report); {
 	case errors.Is(err, reported.ErrNoRoom):
@@ -202,25 +202,25 @@ func (rp *reporting) checkRead(ctx context.Context) error {
 
 // submitReport enters a report and logs it. An error means that it is not saved.
 func (rp *reporting) submitReport(ctx context.Context, r reports.Report) (done console.Reported, err error) {
-	id, state, result, err := rp.desk.Submit(ctx, r)
-	err = cmp.Or(err, rp.explainResult(result))
+	taken, err := rp.desk.Take(ctx, r)
+	err = cmp.Or(err, rp.explainResult(taken.Result))
 	switch unread := rp.keeper.checkRead(); {
-	case unread != nil && result == reports.Unknown && r.Submission.Record == nil:
+	case unread != nil && taken.Result == reports.Unknown && taken.Record == nil:
 		return done, fmt.Errorf("not saved: %w, so the campaign may only be missing here", unread)
-	case err != nil, r.Submission.Neutral:
-		return done, err
+	case err != nil, r.Neutral:
+		return console.Reported{Record: taken.Record}, err
 	}
 	as := "spam"
 	if r.Ham {
 		as = "ham"
 	}
-	done = console.Reported{State: state.String(), Result: string(result)}
-	if record := r.Submission.Record; record != nil {
-		done.ID = record.ID
+	done = console.Reported{State: taken.State.String(), Result: string(taken.Result), Record: taken.Record}
+	if taken.Record != nil {
+		done.ID = taken.Record.ID
 	}
-	rp.log.Info("reported", "as", as, "undo", r.Undo, "campaign", id.String(), "state", done.State, "result", done.Result, "report", done.ID)
-	if id != 0 {
-		done.Campaign = id.String()
+	rp.log.Info("reported", "as", as, "undo", r.Undo, "campaign", taken.Campaign.String(), "state", done.State, "result", done.Result, "report", done.ID)
+	if taken.Campaign != 0 {
+		done.Campaign = taken.Campaign.String()
 	}
 	return done, nil
 }
@@ -248,7 +248,7 @@ func (rp *reporting) readReport(ctx context.Context, r *reports.Report, from io.
 	if r.Sketch, err = rp.sketch(ctx, content); err != nil {
 		return nil, false, err
 	}
-	r.Submission.WithPath = func() *fingerprint.Sketch {
+	r.WithPath = func() *fingerprint.Sketch {
 		s, _ := rp.sketch(ctx, append([]byte("Return-Path: <sender@invalid>\r\n"), content...)) // it has just been read
 		return s
 	}

@@ -12,7 +12,6 @@ import (
 	"sluice/filter/sites"
 	"sluice/fingerprint"
 	"sluice/internal/filter/origin"
-	"sluice/internal/filter/reported"
 	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 	"sluice/reports"
@@ -24,9 +23,11 @@ func (rp *reporting) consoleReporter() console.Reporter {
 		return nil
 	}
 	return func(ctx context.Context, r console.Report) (console.Reported, error) {
-		r.Submission = cmp.Or(r.Submission, &reported.Submission{})
-		report := reports.Report{Ham: r.Ham, Undo: r.Undo, Submission: r.Submission}
-		if domain := r.Submission.Domain; domain != "" { // staff need not have a mailbox
+		report := reports.Report{
+			Ham: r.Ham, Undo: r.Undo, Gentle: r.Gentle, Neutral: r.Neutral, Like: r.Like, LikeCampaign: r.LikeCampaign,
+			Staff: r.Staff, StaffDomain: r.StaffDomain, Everywhere: r.Everywhere, TagsCustomer: r.TagsCustomer, CustomerTenant: r.CustomerTenant,
+		}
+		if domain := r.StaffDomain; domain != "" { // staff need not have a mailbox
 			report.User, report.Tenant = r.By, cmp.Or(rp.site.Policy().TenantOf(domain), domain)
 		} else if err := rp.setReporter(&report, r.By); err != nil {
 			return console.Reported{}, err
@@ -41,12 +42,12 @@ func (rp *reporting) consoleReporter() console.Reporter {
 // findReported adds to a report the message that the console names by its id, or has as a file.
 func (rp *reporting) findReported(ctx context.Context, report *reports.Report, r console.Report) error {
 	switch {
-	case r.ID == "" && r.Submission.Like == "":
+	case r.ID == "" && r.Like == "":
 		if _, _, err := rp.readReport(ctx, report, bytes.NewReader(r.Message)); err != nil {
 			return console.ErrUnreadable
 		}
 		return nil
-	case r.Undo && r.Submission.Gentle, r.Submission.Neutral: // its record has all that is needed
+	case r.Undo && r.Gentle, r.Neutral: // its record has all that is needed
 		report.ID = r.ID
 		return nil
 	}
@@ -54,7 +55,7 @@ func (rp *reporting) findReported(ctx context.Context, report *reports.Report, r
 	if err == nil {
 		return nil
 	}
-	switch found, failed := rp.readFromVault(ctx, report, r.ID); {
+	switch found, failed := rp.readFromVault(ctx, report, r); {
 	case found || failed != nil:
 		return failed
 	case errors.Is(err, reports.ErrSilent):
@@ -66,17 +67,17 @@ func (rp *reporting) findReported(ctx context.Context, report *reports.Report, r
 // vaultReach is how far the time of a stored message may be from that in the history: 1 hour.
 const vaultReach = time.Hour
 
-// readFromVault adds to a report the message with an id, if the vault has it in quarantine or as a copy.
-func (rp *reporting) readFromVault(ctx context.Context, report *reports.Report, id string) (found bool, _ error) {
-	v, s := rp.site.Parts.Vault, report.Submission
-	if v == nil || s.Arrived.IsZero() {
+// readFromVault adds to a report the message that r names, if the vault has it in quarantine or as a copy.
+func (rp *reporting) readFromVault(ctx context.Context, report *reports.Report, r console.Report) (found bool, _ error) {
+	v := rp.site.Parts.Vault
+	if v == nil || r.Arrived.IsZero() {
 		return false, nil
 	}
 	for _, reach := range [...]time.Duration{5 * time.Second, vaultReach} { // each entry in reach costs a request
 		for _, shelf := range [...]vault.Shelf{vault.Held, vault.Copy} {
 			page, err := v.List(ctx, vault.Query{
-				Shelf: shelf, Scope: vault.OfTenants(s.Tenant), Since: s.Arrived.Add(-reach), Until: s.Arrived.Add(reach), Limit: 1,
-				Match: func(e vault.Entry) bool { return e.Card.Tracking == id },
+				Shelf: shelf, Scope: vault.OfTenants(r.Tenant), Since: r.Arrived.Add(-reach), Until: r.Arrived.Add(reach), Limit: 1,
+				Match: func(e vault.Entry) bool { return e.Card.Tracking == r.ID },
 			})
 			if err != nil {
 				return false, err
@@ -116,7 +117,7 @@ func (rp *reporting) consoleDesk(origins *origin.Memory) *backend.ReportDesk {
 			if o, err = origins.Find(ctx, message); len(o.Sketch) > 0 {
 				return o, nil
 			}
-			r := reports.Report{Submission: &reported.Submission{Like: report}}
+			r := reports.Report{Like: report}
 			if rp.desk.Recall(ctx, &r, "") != nil {
 				return o, cmp.Or(err, origin.ErrForgotten)
 			}

@@ -62,7 +62,7 @@ func (c *reportedCopies) matchOne(ctx context.Context, one backend.QuarantinedMa
 		return m
 	}
 	// The wait may be over, but the vault is what the page and the delivery wait for anyway.
-	stored := reports.Report{Submission: &reported.Submission{}}
+	var stored reports.Report
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), vaultReadWait)
 	defer cancel()
 	if rp.readStored(ctx, &stored, rp.site.Parts.Vault, *one.Entry) != nil {

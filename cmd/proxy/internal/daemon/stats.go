@@ -36,15 +36,15 @@ func runCounting(ctx context.Context, counter *stats.Counter, messages *mailcoun
 // countReport counts a report for the tenant of its user. An operator's belongs to no tenant.
 func (rp *reporting) countReport(r reports.Report) {
 	tenant, kind, byStaff := stats.All, stats.ReportedSpam, stats.StaffSpam
-	if s := r.Submission; s != nil && s.Domain != "" {
-		tenant = rp.site.Policy().TenantOf(s.Domain)
+	if r.StaffDomain != "" {
+		tenant = rp.site.Policy().TenantOf(r.StaffDomain)
 	} else if r.User != "" {
 		tenant = rp.site.Policy().TenantOf(policy.DomainOf(r.User))
 	}
 	if r.Ham {
 		kind, byStaff = stats.ReportedHam, stats.StaffHam
 	}
-	if r.User == "" || r.Submission != nil && r.Submission.Staff != "" {
+	if r.User == "" || r.Staff != "" {
 		rp.site.Counter().AddOne(tenant, kind, byStaff)
 	} else {
 		rp.site.Counter().AddOne(tenant, kind)
