@@ -32,7 +32,7 @@ func newBlockingSite(t *testing.T) *blockingSite {
 	w.site.tenants[2].Domains = []string{"school.test", "annex.test"}
 	aliases := map[string]string{"info@school.test": "ann@school.test", "far@school.test": "eve@annex.test", "nurse@school.test": "dr@clinic.test"}
 	w.site.aliases, w.site.files["tenant:school"] = aliases, Values{Aliases: aliases, Admins: []string{"it@school.test"}, Helpdesk: []string{"help@school.test"}}
-	s := &blockingSite{&judgingSite{wholeSite: wholeSiteOf(w.Console), w: w}, map[string][]string{}}
+	s := &blockingSite{&judgingSite{Site: w.Site, w: w}, map[string][]string{}}
 	s.file.Routes = []policy.Route{
 		{Name: "school", Tenant: "school", Domains: []string{"school.test"}, MX: true}, {Name: "annex", Tenant: "school", Domains: []string{"annex.test"}, MX: true},
 		{Name: "clinic", Tenant: "clinic", Domains: []string{"clinic.test"}, MX: true},

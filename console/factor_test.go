@@ -16,7 +16,6 @@ import (
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -25,6 +24,7 @@ const schoolAdmin, schoolHelp, schoolOps = "it@school.test", "help@school.test",
 
 // testFactors are the second factors in a book.
 type testFactors struct {
+	Site
 	book       *settings.Book
 	file       map[string]bool
 	incomplete bool
@@ -40,12 +40,8 @@ func (f *testFactors) RequiresFactor(tenant string) bool {
 }
 
 func addFactors(c *Console, book *settings.Book) *testFactors {
-	f := &testFactors{book: book, file: map[string]bool{}}
-	c.Site = struct {
-		wholeSite
-		backend.SecondFactors
-		backend.Partial
-	}{wholeSiteOf(c), f, f}
+	f := &testFactors{Site: c.Site, book: book, file: map[string]bool{}}
+	c.Site = f
 	c.reconnect()
 	return f
 }

@@ -38,7 +38,7 @@ func (manualFiles) ReadDir(name string) (kept []fs.DirEntry, err error) {
 	return kept, err
 }
 
-type documentedSite struct{ wholeSite }
+type documentedSite struct{ Site }
 
 func (documentedSite) Manual() fs.FS { return manualFiles{} }
 
@@ -46,7 +46,7 @@ func newWorldWithManual(t *testing.T) *world {
 	w := newWorld(t)
 	w.fill()
 	w.reset()
-	w.setSite(documentedSite{wholeSiteOf(w.Console)})
+	w.setSite(documentedSite{w.Site})
 	return w
 }
 

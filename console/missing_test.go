@@ -17,7 +17,8 @@ import (
 type patchyMail struct{ Mail }
 
 func (m patchyMail) FindRecent(ctx context.Context, id string) (*tracking.Outcome, []tracking.Pod) {
-	return m.Recent(ctx, id), []tracking.Pod{gone}
+	o, _ := m.Mail.FindRecent(ctx, id)
+	return o, []tracking.Pod{gone}
 }
 
 func (m patchyMail) WhatIf(ctx context.Context, owners []string, try tracking.Trial) tracking.WhatIf {
@@ -82,7 +83,9 @@ type rebootedMail struct {
 	searches *int
 }
 
-func (rebootedMail) Recent(context.Context, string) *tracking.Outcome { return nil }
+func (rebootedMail) FindRecent(context.Context, string) (*tracking.Outcome, []tracking.Pod) {
+	return nil, nil
+}
 
 func (m rebootedMail) Search(ctx context.Context, q tracking.Query) (tracking.Result, error) {
 	*m.searches++

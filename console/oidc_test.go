@@ -309,7 +309,7 @@ func TestIssuerByAPI(t *testing.T) {
 	patch(admin, "tenant:school", "null", http.StatusForbidden)
 	v := w.signOn(ann, "school")
 	var page struct{ Set struct{ OIDC oidc.Source } }
-	if err := json.Unmarshal(ops.send("GET", "/settings/tenant:school", "").Body.Bytes(), &page); err != nil || page.Set.OIDC != source || !w.core.Backend.Issuers().Any() {
+	if err := json.Unmarshal(ops.send("GET", "/settings/tenant:school", "").Body.Bytes(), &page); err != nil || page.Set.OIDC != source || !w.Site.Issuers().Any() {
 		t.Errorf("the operator sees %v, %v", page, err)
 	}
 	if strings.Contains(text(admin.send("GET", "/settings/tenant:school", "")), "oidc") {
@@ -319,7 +319,7 @@ func TestIssuerByAPI(t *testing.T) {
 	patch(ops, "tenant:school", source.Text(), http.StatusBadRequest) // the secret is not for that one
 	patch(ops, "tenant:school", "null", http.StatusOK)
 	v.wantStatus(http.StatusUnauthorized, "/mail")
-	if r := ops.press("/changes", "time", w.book.all()[0].Time.Format(time.RFC3339Nano)); r.Code < 400 || w.core.Backend.Issuers().Any() {
+	if r := ops.press("/changes", "time", w.book.all()[0].Time.Format(time.RFC3339Nano)); r.Code < 400 || w.Site.Issuers().Any() {
 		t.Errorf("Undo: %d", r.Code)
 	}
 	fmt.Fprint(&shown, ops.get("/changes").Body, ops.send("GET", "/changes", "").Body, w.log)

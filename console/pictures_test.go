@@ -54,7 +54,7 @@ func TestPictures(t *testing.T) {
 		t.Skip("long: make pictures")
 	}
 	w := newWorld(t)
-	w.setSite(picturedSite{documentedSite{wholeSiteOf(w.Console)}, w})
+	w.setSite(picturedSite{documentedSite{w.Site}, w})
 	w.fillWeek()
 	w.fill()
 	w.fillCloseCalls()

@@ -23,7 +23,7 @@ import (
 
 // A judgingSite has a real policy, made of a file and of the world's records.
 type judgingSite struct {
-	wholeSite
+	Site
 	w    *world
 	file policy.Settings
 	sent int
@@ -32,7 +32,7 @@ type judgingSite struct {
 
 func newJudgingSite(t *testing.T) *judgingSite {
 	w := newWorld(t)
-	s := &judgingSite{wholeSite: wholeSiteOf(w.Console), w: w}
+	s := &judgingSite{Site: w.Site, w: w}
 	s.file.Routes = []policy.Route{{Name: "school", Tenant: "school", Domains: []string{"school.test"}, MX: true}}
 	s.file.Thresholds, s.file.Quarantine = w.site.files[policy.Everybody].Thresholds, policy.AtSender
 	w.setSite(s)

@@ -16,13 +16,16 @@ import (
 
 // A signOutSite has the sign-outs of a book. Its mailboxes help@ and boss@ were removed from the list.
 type signOutSite struct {
-	wholeSite
+	innerSite
 	backend.SignOuts
 	backend.EndedSessions
 }
 
+// An innerSite has its methods one level deeper, so that those beside it take their place.
+type innerSite struct{ Site }
+
 func (s signOutSite) TenureOf(owner string) tenure.Tenure {
-	t := s.wholeSite.TenureOf(owner)
+	t := s.Site.TenureOf(owner)
 	if owner == "help@school.test" || owner == "boss@top.test" {
 		t.IsRemoved, t.Left = true, 1
 	}
@@ -43,7 +46,7 @@ func newSignOutWorld(t *testing.T) *signOnWorld {
 	desk.Site = signOutDesk{deskSite{w.site}, ledger}
 	w.desk = quarantine.New(desk)
 	w.Desk = w.desk
-	w.setSite(signOutSite{wholeSiteOf(w.Console), ledger, w.book.Book})
+	w.setSite(signOutSite{innerSite{w.Site}, ledger, w.book.Book})
 	return w
 }
 

@@ -20,6 +20,7 @@ var noon = time.Date(2026, 12, 17, 14, 6, 30, 0, time.UTC)
 
 // A fakeSite is a configuration.
 type fakeSite struct {
+	world       *world
 	tenants     []Tenant
 	files       map[string]Values
 	aliases     map[string]string

@@ -40,7 +40,7 @@ func TestAliasDomainsInChromium(t *testing.T) {
 	w, admin := newStocked(t), visitors['a']
 	domains := []string{"annex.test", "pupils.test", "school.test"}
 	w.site.tenants[2].Domains = domains
-	site := &judgingSite{wholeSite: wholeSiteOf(w.Console), w: w.world}
+	site := &judgingSite{Site: w.Site, w: w.world}
 	site.file.Routes, site.file.Staff = []policy.Route{{Name: "school", Tenant: "school", Domains: domains, MX: true}}, []string{admin}
 	w.setSite(site)
 	w.put(vault.Held, ann, "Trip")

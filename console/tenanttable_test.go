@@ -40,7 +40,7 @@ func (w *world) ail() *ailingSite {
 		name := fmt.Sprintf("shop%03d", i)
 		w.site.tenants = append(w.site.tenants, Tenant{Name: name, Domains: []string{name + ".test"}})
 	}
-	s.names = plainOf(w.site).TenantNames()
+	s.names = w.site.TenantNames()
 	w.setSite(s)
 	return s
 }
@@ -149,7 +149,7 @@ func TestOrderOfTenantsIsKeptButNotWhoTheyAre(t *testing.T) {
 	ops.want(200, "GET /tenants?q=shop000", `"mail":1,`)
 
 	w.site.tenants[slices.IndexFunc(w.site.tenants, func(t Tenant) bool { return t.Name == "shop250" })].Name = "store"
-	s.names, s.problems["store"] = plainOf(w.site).TenantNames(), s.problems["shop250"]
+	s.names, s.problems["store"] = w.site.TenantNames(), s.problems["shop250"]
 	want("right after a rename", "store", 303)
 }
 

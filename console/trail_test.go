@@ -13,7 +13,6 @@ import (
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/oidc/oidctest"
 	"sluice/internal/testkit/proxytest"
-	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 	"sluice/settings"
 	"sluice/stream/wire"
@@ -29,14 +28,14 @@ type trailReader struct {
 func (w *world) followTrail() *trailReader {
 	r := &trailReader{t: w.t}
 	privacy := audit.Privacy{Level: "pseudonym", ClientIP: "full", AppendAddress: func(b []byte, p wire.Path) []byte { return append(b, "#"+p.Local()...) }}
-	w.setSite(struct {
-		wholeSite
-		backend.Audited
-	}{wholeSiteOf(w.Console), fixedTrail{audit.New(audit.Config{Out: &r.out, Format: "json", Now: w.now, Privacy: func() audit.Privacy { return privacy }})}})
+	w.setSite(fixedTrail{w.Site, audit.New(audit.Config{Out: &r.out, Format: "json", Now: w.now, Privacy: func() audit.Privacy { return privacy }})})
 	return r
 }
 
-type fixedTrail struct{ trail *audit.Trail }
+type fixedTrail struct {
+	Site
+	trail *audit.Trail
+}
 
 func (f fixedTrail) Trail() *audit.Trail { return f.trail }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // An unreachableSite has no mail server that answers.
-type unreachableSite struct{ wholeSite }
+type unreachableSite struct{ Site }
 
 func (unreachableSite) Takes(context.Context, string, bool) (bool, error) {
 	return false, errors.New("route school: 451 4.4.1")
@@ -16,7 +16,7 @@ func (unreachableSite) Takes(context.Context, string, bool) (bool, error) {
 
 func TestSignInWithoutServerIsLogged(t *testing.T) {
 	w := newWorld(t)
-	w.setSite(unreachableSite{wholeSiteOf(w.Console)})
+	w.setSite(unreachableSite{w.Site})
 	w.stranger().press("/login", "address", ann)
 	w.Close() // waits for the link
 	if got := w.log.String(); w.sent[ann] != "" || !strings.Contains(got, "no sign-in link") || !strings.Contains(got, "451 4.4.1") || strings.Contains(got, "ann@") {

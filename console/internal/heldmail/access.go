@@ -120,7 +120,7 @@ func (m Mail) recordForOthers(q *web.Call, mailbox string, query vault.Query, ki
 
 // findOthers returns the other addresses under which a mailbox may have mail, each with the recipients of that.
 func (m Mail) findOthers(mailbox string) map[string][]string {
-	own, recipients := tenure.ListOwn(m.c.setup.Tenures(), mailbox, m.c.Site.Addresses(mailbox)), map[string][]string{}
+	own, recipients := tenure.ListOwn(m.c.setup.Tenures(), mailbox, m.c.backend.Addresses(mailbox)), map[string][]string{}
 	for _, address := range own {
 		if address != mailbox {
 			recipients[address] = []string{address}

@@ -94,7 +94,7 @@ func (c *Pages) listEntries(mailbox string) []settings.Record {
 		}
 		return all
 	}
-	file := c.Site.File(mailbox)
+	file := c.backend.File(mailbox)
 	return slices.Concat(list(settings.Block, file.Block), list(settings.Allow, file.Allow))
 }
 

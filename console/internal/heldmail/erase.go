@@ -25,7 +25,7 @@ func readHolder(q *web.Call) string { return cmp.Or(q.Form("holder"), q.URL.Quer
 // stands for the mail that is filed under it, and never for that of the mailbox to which it leads.
 func (c *Pages) whose(q *web.Call, holder string) (p vaultaccess.Person, err error) {
 	address, err := mailaddr.Normal(q.PathValue("mailbox"))
-	if mailbox := c.setup.RecordOwner(address); !slices.Contains(c.Site.Addresses(mailbox), address) {
+	if mailbox := c.setup.RecordOwner(address); !slices.Contains(c.backend.Addresses(mailbox), address) {
 		address = mailbox // a + form
 	}
 	_, ours := c.setup.TenantOf(address)
@@ -40,7 +40,7 @@ func (c *Pages) whose(q *web.Call, holder string) (p vaultaccess.Person, err err
 	p = vaultaccess.Person{Names: c.setup.Tenures(), Address: address, Present: holder != FormerHolder, Former: holder != PresentHolder}
 	p.Strays = q.Who.All && !p.Present
 	if c.setup.RecordOwner(address) == address {
-		p.Addresses = c.Site.Addresses(address)
+		p.Addresses = c.backend.Addresses(address)
 	} else if t := c.backend.TenureOf(address); t.Lent != 0 && t.To == "" {
 		p.Present = true // a colleague holds the address, so its last recipient is a former holder too
 	}
@@ -237,23 +237,6 @@ func (c *Pages) dropEntry(q *web.Call) (any, error) {
 	q.AllowTime(deliveryTime)
 	return struct{}{}, c.MailFor(q.Who).drop(q, q.PathValue("id"))
 }
-
-// A history is the part of a tracking.Log that erasing needs.
-type history interface {
-	Erase(ctx context.Context, tenures map[string]*tracking.Tenure, outside bool) (changed bool, silent []string)
-	Retention() (keep time.Duration, hashed bool)
-}
-
-var _ history = (*tracking.Log)(nil)
-
-// A plainHistory stands in for a web.Mail that is no tracking.Log, and cannot say what it has erased.
-type plainHistory struct{ web.SubjectEraser }
-
-func (h plainHistory) Erase(ctx context.Context, tenures map[string]*tracking.Tenure, outside bool) (bool, []string) {
-	return false, h.EraseTenures(ctx, tenures, outside)
-}
-
-func (plainHistory) Retention() (time.Duration, bool) { return 0, false }
 
 // A period is a time in which an address was somebody's, in microseconds. The history knows people only by these.
 type period struct{ since, until int64 }

@@ -5,7 +5,6 @@ import (
 
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/quarantine"
 )
 
@@ -17,10 +16,9 @@ type Pages struct {
 	sessions *web.Sessions
 	turns    *web.Turns
 	log      *web.Log
-	Site     web.Site
-	backend  backend.Site[web.Tenant, web.DNSRecord]
+	backend  web.Site
 	Book     web.Records
-	history  history
+	history  web.Mail
 	desk     func() *quarantine.Desk
 	reports  *reports.Pages
 
@@ -29,13 +27,9 @@ type Pages struct {
 
 // New returns the pages.
 func New(from *web.Core, reportPages *reports.Pages) *Pages {
-	mail, ok := from.Subjects.(history)
-	if !ok {
-		mail = plainHistory{from.Subjects}
-	}
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, turns: from.Turns, log: from.Log,
-		Site: from.Config.Site, backend: from.Backend, Book: from.Config.Book, history: mail, reports: reportPages,
+		backend: from.Config.Site, Book: from.Config.Book, history: from.Config.Mail, reports: reportPages,
 		desk:     func() *quarantine.Desk { return from.Config.Desk },
 		Erasures: make(chan struct{}, MaxErasures),
 	}

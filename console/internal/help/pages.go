@@ -19,7 +19,7 @@ type Pages struct {
 
 // New returns the pages. Nothing is read before somebody asks for it, and only the search's index is kept.
 func New(from *web.Core) *Pages {
-	files := from.Backend.Manual
+	files := from.Config.Site.Manual
 	return &Pages{files, sync.OnceValues(func() (*search.Index, error) { return buildIndex(files()) })}
 }
 

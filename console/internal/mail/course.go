@@ -68,7 +68,7 @@ func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
 	if own < 0 {
 		return k
 	}
-	firstNames := findFirstNames(mail, c.Site.Mailbox)
+	firstNames := findFirstNames(mail, c.backend.Mailbox)
 	places := retries.Fold(stepsOf(mail), 0, firstNames)
 	last := map[uint64]lastAttempt{} // by envelope
 	messages := map[int]bool{places[own].Message: true}

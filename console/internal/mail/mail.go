@@ -334,7 +334,7 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 		reading: told, base: query, Verdict: strings.TrimPrefix(verdict, "all"),
 	}
 	found.Pods = slices.Concat(found.Pods, read.pods)
-	list := folding{search: &s, read: read, query: query, mailbox: c.Site.Mailbox}
+	list := folding{search: &s, read: read, query: query, mailbox: c.backend.Mailbox}
 	for turn := 1; ; turn++ {
 		pods, err := list.add(q.Context(), found.Mail)
 		if err != nil {

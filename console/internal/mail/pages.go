@@ -6,7 +6,6 @@ import (
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 )
 
@@ -16,11 +15,9 @@ type Pages struct {
 	rights  *web.Rights
 	gate    *web.Gate
 	log     *web.Log
-	Site    web.Site
-	backend backend.Site[web.Tenant, web.DNSRecord]
+	backend web.Site
 	Book    web.Records
 	Mail    web.Mail
-	recent  web.RecentFinder
 	reports *reports.Pages
 	held    *heldmail.Pages
 
@@ -32,7 +29,7 @@ type Pages struct {
 func New(from *web.Core, reportPages *reports.Pages, held *heldmail.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
-		Site: from.Config.Site, backend: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail, recent: from.Recent, reports: reportPages, held: held,
+		backend: from.Config.Site, Book: from.Config.Book, Mail: from.Config.Mail, reports: reportPages, held: held,
 		senderPages: make(chan struct{}, maxSenderPages), strangers: new(strangerSearch),
 	}
 }

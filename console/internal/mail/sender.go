@@ -85,7 +85,7 @@ func (c *Pages) explainRefusal(q *web.Call) (any, error) {
 // findForSender returns the outcome of a message for anybody who has its id. If there is none, the error
 // says whether that is certain.
 func (c *Pages) findForSender(ctx context.Context, id string) (*tracking.Outcome, error) {
-	o, pods := c.recent.FindRecent(ctx, id)
+	o, pods := c.Mail.FindRecent(ctx, id)
 	if o != nil {
 		return o, nil
 	}
@@ -122,7 +122,7 @@ type strangerSearch struct {
 // findStored looks for a message in the stores, but only at the time that its id names. Both results may be nil.
 func (c *Pages) findStored(ctx context.Context, id string) (*tracking.Outcome, error) {
 	session, ok := sessionid.Parse(id)
-	if !ok || !strings.Contains(id, ".") || !c.Site.Durable() {
+	if !ok || !strings.Contains(id, ".") || !c.backend.Durable() {
 		return nil, nil
 	}
 	s, now := c.strangers, c.setup.Now()

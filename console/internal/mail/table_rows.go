@@ -127,7 +127,7 @@ func (c *Pages) findEntries(q *web.Call, row *tableRow) ([]quarantine.Held, erro
 	}
 	page, err := c.held.MailFor(q.Who).List(q.Context(), query)
 	entries := slices.DeleteFunc(page.Held, func(h quarantine.Held) bool {
-		isFor := func(to recipient) bool { return c.Site.Mailbox(to.Address) == h.Rcpt }
+		isFor := func(to recipient) bool { return c.backend.Mailbox(to.Address) == h.Rcpt }
 		return h.Mail != o.ID && (h.ID != o.Hold || !slices.ContainsFunc(row.To, isFor))
 	})
 	if err == nil && len(entries) == 0 && (page.Incomplete || page.Next != "") {

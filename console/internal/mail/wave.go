@@ -257,7 +257,7 @@ func (c *Pages) findRowsOf(q *web.Call, w *wave, asked tracking.Query) (tracking
 	if err != nil {
 		return found, err
 	}
-	list := folding{listed: slices.Concat(released.Mail, found.Mail), mailbox: c.Site.Mailbox}
+	list := folding{listed: slices.Concat(released.Mail, found.Mail), mailbox: c.backend.Mailbox}
 	slices.SortStableFunc(list.listed, func(a, b tracking.Outcome) int { return b.Time.Compare(a.Time) })
 	list.fold()
 	w.All = list.listMessages()

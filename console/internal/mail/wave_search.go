@@ -12,7 +12,6 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/mail/dnsname"
 	"sluice/internal/parse/indicator"
-	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 	"sluice/stream/wire"
 	"sluice/tracking"
@@ -47,7 +46,7 @@ func (c *Pages) searchSketches(q *web.Call, s *search, page *MailPage) (*MailPag
 	named, isNamed := indicator.Read(s.typed)
 	isNamed = isNamed && !s.isAboutMessage(named, page)
 	page.mayBeContent = isNamed || len(s.text.Words) > 0 && !page.reading.namesIDs()
-	page.lacksSubjects = !c.keepsSubjects()
+	page.lacksSubjects = !c.backend.KeepsSubjects()
 	if !isNamed || q.Who.Highest() < web.Helpdesk || c.backend.ReportDesk() == nil {
 		return page, nil
 	}
@@ -125,13 +124,8 @@ func (c *Pages) limitToHistory(q *web.Call, w *wave, asked tracking.Query) error
 	return err
 }
 
-func (c *Pages) keepsSubjects() bool {
-	history, ok := c.Site.(backend.History)
-	return !ok || history.KeepsSubjects()
-}
-
 // KeepsSubjects reports whether the search field can offer subjects.
-func (v *view) KeepsSubjects() bool { return v.pages.keepsSubjects() }
+func (v *view) KeepsSubjects() bool { return v.pages.backend.KeepsSubjects() }
 
 // describe says in sentences what was searched, and what not.
 func (p *MailPage) describe(l *language.Language, zone *time.Location) string {

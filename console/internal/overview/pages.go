@@ -4,7 +4,6 @@ import (
 	"embed"
 
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 )
 
 // Pages serves counts.
@@ -12,7 +11,7 @@ type Pages struct {
 	setup   *web.Setup
 	rights  *web.Rights
 	gate    *web.Gate
-	backend backend.Site[web.Tenant, web.DNSRecord]
+	backend web.Site
 	Book    web.Records
 	Mail    web.Mail
 }
@@ -21,7 +20,7 @@ type Pages struct {
 func New(from *web.Core) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate,
-		backend: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail,
+		backend: from.Config.Site, Book: from.Config.Book, Mail: from.Config.Mail,
 	}
 }
 

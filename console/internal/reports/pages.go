@@ -5,7 +5,6 @@ import (
 	"embed"
 
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 )
 
 // Pages serves reports and learning.
@@ -16,8 +15,8 @@ type Pages struct {
 	turns   *web.Turns
 	log     *web.Log
 	Site    web.Site
-	backend backend.Site[web.Tenant, web.DNSRecord]
-	kinds   web.KindLister
+	backend web.Site
+	kinds   web.Records
 	report  web.Reporter
 
 	reports chan struct{} // one element for each report that is being read
@@ -28,7 +27,7 @@ type Pages struct {
 func New(from *web.Core) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, turns: from.Turns, log: from.Log,
-		Site: from.Config.Site, backend: from.Backend, kinds: from.Kinds,
+		Site: from.Config.Site, backend: from.Config.Site, kinds: from.Config.Book,
 		report:  func(ctx context.Context, r web.Report) (web.Reported, error) { return from.Config.Report(ctx, r) },
 		reports: make(chan struct{}, maxReports), uploads: make(chan struct{}, maxUploads),
 	}

@@ -70,7 +70,7 @@ func (c *Pages) listLayers(owner string) (all layers) {
 			set.keys[cmp.Or(r.Name, r.Kind)] = r.Value
 		}
 		written := c.backend.WrittenRules(level)
-		file := layer{Values: c.Site.File(level), owner: level, name: set.name, source: fromFile, file: &written.Level}
+		file := layer{Values: c.backend.File(level), owner: level, name: set.name, source: fromFile, file: &written.Level}
 		if written.HasDefaultThresholds {
 			file.Thresholds = policy.Thresholds{}
 		}

@@ -35,9 +35,6 @@ func (c *Pages) recipientsAt(owner string) (set, file string) {
 // SavedDirectory returns the setting ldap that an operator has saved for a tenant, given as an owner, or nil.
 func (c *Pages) SavedDirectory(owner string) *directory.Source {
 	index := c.setup.MailboxIndex()
-	if index == nil {
-		return nil
-	}
 	source, _ := directory.Parse(index.Directory(strings.TrimPrefix(owner, policy.TenantOwner)))
 	return source
 }

@@ -66,7 +66,7 @@ func (c *Pages) showLists(q *web.Call) (any, error) {
 
 func (c *Pages) listsOf(p *web.Person, owner string) *listPage {
 	page := &listPage{Owner: owner, MayChange: c.rights.MaySet(p, owner, settings.Allow)}
-	file := c.Site.File(owner)
+	file := c.backend.File(owner)
 	page.Banned = c.bannedBoxesOf(p, owner, file.Banned)
 	page.Allow = c.entries(owner, settings.Allow, file.Allow)
 	page.Block = c.entries(owner, settings.Block, file.Block)
@@ -76,7 +76,7 @@ func (c *Pages) listsOf(p *web.Person, owner string) *listPage {
 			" count only for addresses that are not joined, so add senders to the lists of " + main + "."}
 	}
 	if owner == policy.Everybody {
-		for _, e := range c.Site.Commanded() {
+		for _, e := range c.backend.Commanded() {
 			list := &page.Allow
 			if e.List == settings.Block {
 				list = &page.Block

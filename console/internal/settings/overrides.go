@@ -52,7 +52,7 @@ func (c *Pages) listChoosers(changes []settings.Change) iter.Seq[string] {
 			} else if kind != settings.Digest && kind != settings.Language {
 				continue
 			}
-			for r := range c.kinds.All(kind) {
+			for r := range c.Book.All(kind) {
 				if !yield(r.Owner) {
 					return
 				}
@@ -87,7 +87,7 @@ func (c *Pages) hasOwnValue(owner string, change settings.Change) bool {
 	case change.Kind == settings.Digest:
 		return own.Digest != nil
 	case change.Kind == settings.Language:
-		return c.Site.File(owner).Language != ""
+		return c.backend.File(owner).Language != ""
 	case change.Kind != settings.Key:
 		return false
 	case change.Name == ruleset.FileTypesKey:

@@ -6,31 +6,27 @@ import (
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 )
 
 // Pages serves lists, settings, rules and changes.
 type Pages struct {
-	setup       *web.Setup
-	rights      *web.Rights
-	gate        *web.Gate
-	sessions    *web.Sessions
-	log         *web.Log
-	Site        web.Site
-	backend     backend.Site[web.Tenant, web.DNSRecord]
-	quarantines backend.Holder
-	Book        web.Records
-	kinds       web.KindLister
-	Mail        web.Mail
-	reports     *reports.Pages
-	held        *heldmail.Pages
+	setup    *web.Setup
+	rights   *web.Rights
+	gate     *web.Gate
+	sessions *web.Sessions
+	log      *web.Log
+	backend  web.Site
+	Book     web.Records
+	Mail     web.Mail
+	reports  *reports.Pages
+	held     *heldmail.Pages
 }
 
 // New returns the pages.
 func New(from *web.Core, reportPages *reports.Pages, held *heldmail.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
-		Site: from.Config.Site, backend: from.Backend, quarantines: from.Quarantines, Book: from.Config.Book, kinds: from.Kinds, Mail: from.Config.Mail, reports: reportPages, held: held,
+		backend: from.Config.Site, Book: from.Config.Book, Mail: from.Config.Mail, reports: reportPages, held: held,
 	}
 }
 

@@ -253,7 +253,7 @@ func (p *rulesPage) WrongAt(field string) string {
 func (v *view) ActionMenu() []web.MenuItem {
 	page := v.Data.(*rulesPage)
 	menu, action := slices.Clone(actionMenu), page.Rule.Action
-	if !v.pages.quarantines.Holds(page.Owner) {
+	if !v.pages.backend.Holds(page.Owner) {
 		menu = slices.DeleteFunc(menu, func(m web.MenuItem) bool { return m.Value == "quarantine" })
 	}
 	if !slices.ContainsFunc(menu, func(m web.MenuItem) bool { return m.Value == action }) {

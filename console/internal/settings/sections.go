@@ -108,12 +108,12 @@ func (c *Pages) listSpamCards(q *web.Call, page *SettingsPage, from layers) []ca
 	strictness[0].Hint = "Relaxed multiplies the points below by 1.5, and Strict by 0.7."
 	for _, name := range thresholdNames {
 		f := field{Name: name, Label: language.Capitalise(name) + " from", Kind: "number", setting: "thresholds"}
-		f.Value = formatPoints(*new(c.Site.File(policy.Everybody).Thresholds).Named(name))
+		f.Value = formatPoints(*new(c.backend.File(policy.Everybody).Thresholds).Named(name))
 		f = *from.trace(f, func(l layer) string { return formatPoints(*l.Thresholds.Named(name)) })
 		if now := formatPoints(*page.Now.Thresholds.Named(name)); now != f.Value {
 			f.Value, f.Was, f.Source = now, now, "The saved "+f.Value+" is not in use: it conflicts with the configuration file"
 		}
-		if name != "quarantine" || f.IsSet || c.quarantines.Holds(page.Owner) { // or any number would be refused
+		if name != "quarantine" || f.IsSet || c.backend.Holds(page.Owner) { // or any number would be refused
 			strictness = append(strictness, &f)
 		}
 	}

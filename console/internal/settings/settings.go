@@ -113,7 +113,7 @@ func (c *Pages) showSettings(q *web.Call) (any, error) {
 func (c *Pages) settingsOf(p *web.Person, owner string) *SettingsPage {
 	c = c.judgedBy(c.rights.WithMemo())
 	page := &SettingsPage{
-		Now: c.setup.InForce(owner), File: c.Site.File(owner), Set: c.setup.Changed(owner),
+		Now: c.setup.InForce(owner), File: c.backend.File(owner), Set: c.setup.Changed(owner),
 		Owner: owner, May: c.mayChange(p, owner), Advanced: c.providedValues(p, owner),
 	}
 	c.addIssuer(page, p)
@@ -240,7 +240,7 @@ func (c *Pages) withThresholds(owner string, t policy.Thresholds) (all policy.Th
 	if levels := c.setup.Levels(owner); len(levels) > 1 {
 		all = c.setup.Resolver.InForce(levels[len(levels)-2]).Thresholds
 	}
-	return web.Overlay(web.Overlay(all, c.Site.File(owner).Thresholds), t)
+	return web.Overlay(web.Overlay(all, c.backend.File(owner).Thresholds), t)
 }
 
 // inOrder checks that no threshold is below that of a milder action. 0 means never.
@@ -283,7 +283,7 @@ func changeDigest(_ *Pages, owner string, raw json.RawMessage) ([]settings.Chang
 func (c *Pages) checkDigestReader(q *web.Call, changes []settings.Change) error {
 	for _, change := range changes {
 		var d settings.Digests
-		if change.Kind != settings.Digest || json.Unmarshal([]byte(change.Value), &d) != nil || d.To == "" || d.To == c.Site.Digest(change.Owner).To {
+		if change.Kind != settings.Digest || json.Unmarshal([]byte(change.Value), &d) != nil || d.To == "" || d.To == c.backend.Digest(change.Owner).To {
 			continue
 		}
 		if _, err := c.gate.PermitAll(q, changes, nil); err != nil { // or he could look for another tenant's mailboxes

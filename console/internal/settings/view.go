@@ -85,7 +85,7 @@ func (v *view) ReleaseWord() string {
 	if !is || v.pages.rights.Over(v.Call.Who, page.Owner) < web.Admin {
 		return ""
 	}
-	return v.pages.Site.ReleaseWord(tenant)
+	return v.pages.backend.ReleaseWord(tenant)
 }
 
 // Headline names the ending with the largest increase under the other thresholds.

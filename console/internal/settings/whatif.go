@@ -95,7 +95,7 @@ func (c *Pages) compare(q *web.Call, owner string, tried strictness) (*compariso
 	}
 	owners := []string{owner}
 	if web.IsMailbox(owner) { // the history has each recipient as the sender named him
-		owners = append(owners, slices.DeleteFunc(slices.Clone(c.Site.Addresses(owner)), func(a string) bool { return c.rights.Over(q.Who, a) < web.Admin })...)
+		owners = append(owners, slices.DeleteFunc(slices.Clone(c.backend.Addresses(owner)), func(a string) bool { return c.rights.Over(q.Who, a) < web.Admin })...)
 	}
 	found := c.Mail.WhatIf(q.Context(), owners, c.makeTrial(owner, tried))
 	with := &comparison{
@@ -127,7 +127,7 @@ func (c *Pages) passDown(owner string, tried strictness, address string) strictn
 	if web.IsMailbox(owner) { // the address may be a hash
 		return tried
 	}
-	mailbox := cmp.Or(c.Site.Mailbox(address), address)
+	mailbox := cmp.Or(c.backend.Mailbox(address), address)
 	all := c.listLayers(mailbox)
 	first := slices.IndexFunc(all, func(l layer) bool { return l.owner == owner })
 	if first < 0 { // an alias leads elsewhere

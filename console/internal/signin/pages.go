@@ -5,7 +5,6 @@ import (
 	"embed"
 
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 )
 
 // Pages serves signing in and out.
@@ -15,8 +14,7 @@ type Pages struct {
 	gate     *web.Gate
 	sessions *web.Sessions
 	log      *web.Log
-	Site     web.Site
-	backend  backend.Site[web.Tenant, web.DNSRecord]
+	backend  web.Site
 	deliver  func(ctx context.Context, to string, message []byte) bool
 
 	links *links
@@ -26,7 +24,7 @@ type Pages struct {
 func New(from *web.Core) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, sessions: from.Sessions, log: from.Log,
-		Site: from.Config.Site, backend: from.Backend,
+		backend: from.Config.Site,
 		deliver: func(ctx context.Context, to string, message []byte) bool {
 			return from.Config.Deliver(ctx, to, message)
 		},

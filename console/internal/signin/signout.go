@@ -54,7 +54,7 @@ func (c *Pages) findPerson(typed string) (string, error) {
 		return "", err
 	}
 	address, _ := mailaddr.Normal(typed) // Mailbox has checked it
-	all := c.Site.Addresses(person)
+	all := c.backend.Addresses(person)
 	if local, _, isPlusForm := strings.Cut(address, "+"); isPlusForm && !slices.Contains(all, address) {
 		address = local + "@" + policy.DomainOf(address)
 	}
@@ -89,10 +89,10 @@ func (c *Pages) isUnknown(address string) bool {
 		return false
 	}
 	tenant, ours := c.setup.TenantOf(address)
-	index := c.setup.MailboxIndex()
-	if !ours || index == nil {
-		return !ours
+	if !ours {
+		return true
 	}
+	index := c.setup.MailboxIndex()
 	m, _ := policy.ParseMailbox(address)
 	_, isListed := index.MailboxOf(tenant, m)
 	return !isListed && index.HasList(tenant)

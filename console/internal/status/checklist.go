@@ -98,7 +98,7 @@ func (c *Pages) answerChecklist(q *web.Call, saved *web.Note, err error) (any, e
 	if err != nil && q.JSON {
 		return nil, err
 	}
-	status := c.Site.Status(q.Context())
+	status := c.backend.Status(q.Context())
 	l := c.makeChecklist(q, status)
 	if l.Left() == 0 && c.showsChecklist() {
 		_ = c.mark(q, allSteps, stepDone) // else the next view tries again
@@ -153,7 +153,7 @@ func (c *Pages) makeChecklist(q *web.Call, status web.Status) *Checklist {
 	add("digest", "You have seen a digest", false,
 		marked("digest", "A sample was sent.", backend.Check{Text: "A digest tells people which of their mail is in quarantine. This one lists a made-up message."}))
 	add("backup", "The keys are backed up", false, marked("backup", "An operator has confirmed the backup.", describeBackup(now.ConfigFile)))
-	add("protection", "Switch protection on", false, append(listUnrouted(status, now), describeProtection(now, c.Site.Durable()))...)
+	add("protection", "Switch protection on", false, append(listUnrouted(status, now), describeProtection(now, c.backend.Durable()))...)
 	return l
 }
 
@@ -184,7 +184,7 @@ func describeScope(tested int, more bool) []backend.Check {
 // chooseMailbox returns the mailbox that tests are for unless another is named.
 func (c *Pages) chooseMailbox(p *web.Person, domains []string) string {
 	for _, address := range append([]string{p.Mailbox}, c.setup.Operators()...) {
-		if _, ours := c.Site.TenantOf(policy.DomainOf(address)); ours && address != "" {
+		if _, ours := c.backend.TenantOf(policy.DomainOf(address)); ours && address != "" {
 			return address
 		}
 	}
@@ -210,8 +210,8 @@ func findMissingScanners(layers []web.Layer) (all []backend.Check) {
 func (c *Pages) countMailboxes(domains []string) (all []backend.Check) {
 	counted := map[string]bool{}
 	for _, domain := range domains {
-		tenant, _ := c.Site.TenantOf(domain)
-		if counted[tenant] || c.setup.MailboxIndex() == nil {
+		tenant, _ := c.backend.TenantOf(domain)
+		if counted[tenant] {
 			continue
 		}
 		counted[tenant] = true
@@ -317,7 +317,7 @@ func (c *Pages) workChecklist(q *web.Call) (any, error) {
 func (c *Pages) tryMailbox(q *web.Call, step, to string, test func(context.Context, string) error) error {
 	domains, _ := c.listTestedDomains()
 	mailbox, err := c.rights.Mailbox(cmp.Or(to, c.chooseMailbox(q.Who, domains)))
-	if _, ours := c.Site.TenantOf(policy.DomainOf(mailbox)); err != nil || !ours {
+	if _, ours := c.backend.TenantOf(policy.DomainOf(mailbox)); err != nil || !ours {
 		return web.BadInput("to", "Name a mailbox in one of your domains.")
 	}
 	ctx, cancel := context.WithTimeout(q.Context(), probeWait)
@@ -365,9 +365,9 @@ type statusPage struct {
 func (c *Pages) status(q *web.Call) (any, error) {
 	switch {
 	case q.JSON:
-		return c.Site.Status(q.Context()), nil
+		return c.backend.Status(q.Context()), nil
 	case !c.showsChecklist():
-		return &statusPage{Status: c.Site.Status(q.Context())}, nil
+		return &statusPage{Status: c.backend.Status(q.Context())}, nil
 	}
 	return c.showChecklist(q)
 }

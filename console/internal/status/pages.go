@@ -4,7 +4,6 @@ import (
 	"embed"
 
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 )
 
 // Pages serves the state of the installation.
@@ -13,8 +12,7 @@ type Pages struct {
 	rights      *web.Rights
 	gate        *web.Gate
 	log         *web.Log
-	Site        web.Site
-	backend     backend.Site[web.Tenant, web.DNSRecord]
+	backend     web.Site
 	Book        web.Records
 	Mail        web.Mail
 	suspensions func() web.Suspensions
@@ -26,7 +24,7 @@ type Pages struct {
 func New(from *web.Core) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
-		Site: from.Config.Site, backend: from.Backend, Book: from.Config.Book, Mail: from.Config.Mail,
+		backend: from.Config.Site, Book: from.Config.Book, Mail: from.Config.Mail,
 		suspensions: func() web.Suspensions { return from.Config.Suspensions },
 		probes:      new(probes),
 	}

@@ -115,7 +115,7 @@ func (c *Pages) runProbes(ctx context.Context, domains []string) (r probeResults
 }
 
 func (c *Pages) testRecords(ctx context.Context, domain string) (all []backend.Check) {
-	tenant, _ := c.Site.TenantOf(domain)
+	tenant, _ := c.backend.TenantOf(domain)
 	var found []string
 	tested := map[string]bool{}
 	for _, r := range c.backend.CheckRecords(ctx, tenant, domain) {

@@ -39,7 +39,7 @@ func (c *Pages) domainOf(q *web.Call) (*domainPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	holder, routed := c.Site.TenantOf(domain)
+	holder, routed := c.backend.TenantOf(domain)
 	page := &domainPage{Domain: domain, Tenant: q.URL.Query().Get("tenant")}
 	page.Active = routed && (page.Tenant == "" || page.Tenant == holder)
 	if page.Active {

@@ -70,7 +70,7 @@ func (c *Pages) selectTenants(query listQuery) (s selection) {
 		s.named = c.backend.FindTenants(strings.ToLower(query.text), len(names))
 	}
 	if domain, err := policy.NormalDomain(policy.DomainOf(query.text)); err == nil {
-		name, _ := c.Site.TenantOf(domain)
+		name, _ := c.backend.TenantOf(domain)
 		if _, has := slices.BinarySearch(s.named, name); !has {
 			s.holder = name
 		}

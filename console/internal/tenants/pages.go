@@ -6,7 +6,6 @@ import (
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
 
@@ -16,9 +15,8 @@ type Pages struct {
 	rights   *web.Rights
 	gate     *web.Gate
 	log      *web.Log
-	Site     web.Site
 	mail     web.Mail
-	backend  backend.Site[web.Tenant, web.DNSRecord]
+	backend  web.Site
 	settings *settings.Pages
 	held     *heldmail.Pages
 
@@ -30,7 +28,7 @@ type Pages struct {
 func New(from *web.Core, settingPages *settings.Pages, held *heldmail.Pages) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
-		Site: from.Config.Site, mail: from.Config.Mail, backend: from.Backend, settings: settingPages, held: held,
+		mail: from.Config.Mail, backend: from.Config.Site, settings: settingPages, held: held,
 	}
 }
 

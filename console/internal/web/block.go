@@ -51,7 +51,7 @@ func (c *Gate) checkBlocks(q *Call, blocks []remedy.Block) *AfterBlock {
 	rights := c.rights.WithMemo()
 	// Whoever may change a list sees all owners below it. But an address in another tenant may lead to a mailbox.
 	sees := func(owner string) bool { return !IsMailbox(owner) || rights.Over(q.Who, owner) != Nobody }
-	found := c.backend.Adviser().FindGaps(q.Context(), blocks, sees, c.listAliases)
+	found := c.conf.Site.Adviser().FindGaps(q.Context(), blocks, sees, c.listAliases)
 	after := &AfterBlock{StillGets: []Gap{}, More: found.More, Incomplete: found.Incomplete, blocks: blocks}
 	after.Path = q.KeepPlace(OwnerPath("/lists", blocks[0].Owner))
 	for _, g := range found.Listed {
@@ -241,7 +241,7 @@ func (c *Gate) Overrule(q *Call) (*Note, error) {
 func (c *Gate) nameBlocking(q *Call, above string, entries []string) string {
 	var names []string
 	rights := c.rights.WithMemo()
-	for _, owner := range c.backend.Adviser().ListBlocking(q.Context(), above, entries) {
+	for _, owner := range c.conf.Site.Adviser().ListBlocking(q.Context(), above, entries) {
 		if rights.Over(q.Who, owner) != Nobody {
 			names = append(names, c.setup.NameOwner(owner))
 		}

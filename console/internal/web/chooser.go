@@ -91,19 +91,19 @@ func (c *Rights) findChoices(p *Person, scope, text string) (all []choice) {
 	near := c.listNearTenants(p, scope)
 	for _, t := range near {
 		addTenant(t, true)
-		for _, name := range c.backend.GroupNames(t.Name) {
+		for _, name := range c.conf.Site.GroupNames(t.Name) {
 			if has(name) {
 				add(group.Owner(t.Name, name), "Group")
 			}
 		}
 	}
 	if p.SeesAll() {
-		for _, name := range c.backend.FindTenants(folded, maxChoices+1) {
+		for _, name := range c.conf.Site.FindTenants(folded, maxChoices+1) {
 			addTenant(c.Setup.Tenant(name), false)
 		}
 	}
 	for _, t := range near {
-		if c.Setup.MailboxIndex() != nil && len(all) <= maxChoices {
+		if len(all) <= maxChoices {
 			found, _ := c.Setup.MailboxesOf(t.Name).Page("", text, maxChoices+1)
 			for _, m := range found {
 				add(m.Address, "Mailbox")
@@ -119,7 +119,7 @@ func (c *Rights) findChoices(p *Person, scope, text string) (all []choice) {
 // listNearTenants returns the tenants whose groups and mailboxes the chooser searches: all, unless they are many.
 func (c *Rights) listNearTenants(p *Person, scope string) []Tenant {
 	chosen, _ := c.Setup.TenantOf(cmp.Or(scope, policy.Everybody))
-	if named, _ := c.backend.CountTenants(); p.SeesAll() && named > maxChoices {
+	if named, _ := c.conf.Site.CountTenants(); p.SeesAll() && named > maxChoices {
 		return slices.CompactFunc([]Tenant{c.Setup.Tenant(chosen), c.Setup.Tenant("")}, func(a, b Tenant) bool { return a.Name == b.Name })
 	}
 	all := slices.Collect(c.TenantsOf(p))
@@ -131,14 +131,11 @@ func (c *Rights) listNearTenants(p *Person, scope string) []Tenant {
 
 // CountMailboxes returns the number of mailboxes in a tenant's list, without their further addresses.
 func (c *Setup) CountMailboxes(tenant string) int {
-	if c.MailboxIndex() == nil {
-		return 0
-	}
 	return c.MailboxesOf(tenant).Count()
 }
 
 // MailboxesOf returns a tenant's list of mailboxes.
 func (c *Setup) MailboxesOf(tenant string) mailboxes.List {
 	owns := func(domain string) bool { name, ok := c.conf.Site.TenantOf(domain); return ok && name == tenant }
-	return mailboxes.List{Index: c.MailboxIndex(), Tenant: tenant, Owns: owns, Groups: c.backend.GroupNames(tenant)}
+	return mailboxes.List{Index: c.MailboxIndex(), Tenant: tenant, Owns: owns, Groups: c.conf.Site.GroupNames(tenant)}
 }

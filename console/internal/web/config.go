@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
 	"time"
 
 	"sluice/fingerprint"
 	"sluice/internal/filter/reported"
+	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -29,8 +31,6 @@ type Config struct {
 	// Deliver sends one of Sluice's own messages to a mailbox, with the null reverse-path. It
 	// reports whether the mailbox's server has accepted it. Nothing is queued.
 	Deliver func(ctx context.Context, to string, message []byte) bool
-	// Sender is the From address of sign-in mail. If it is empty, a Site with a method Sender is asked each time.
-	Sender string
 	// Operators returns the addresses of the operators, who may do everything, in lower case.
 	Operators func() []string
 	// Tokens returns the tokens for programs. Nil means none.
@@ -53,18 +53,29 @@ type Token struct {
 	Tenant string // whose mail it may see; "": that of all tenants
 }
 
-// Mail finds outcomes. *tracking.Log implements it.
+// Mail finds outcomes, and erases their subjects. *tracking.Log implements it.
 type Mail interface {
 	Search(ctx context.Context, q tracking.Query) (tracking.Result, error)
 	Get(ctx context.Context, id string, owners ...string) (*tracking.Outcome, []tracking.Pod)
-	Recent(ctx context.Context, id string) *tracking.Outcome
+	FindRecent(ctx context.Context, id string) (*tracking.Outcome, []tracking.Pod)
 	WhatIf(ctx context.Context, owners []string, try tracking.Trial) tracking.WhatIf
+	Erase(ctx context.Context, tenures map[string]*tracking.Tenure, outside bool) (changed bool, silent []string)
+	Retention() (keep time.Duration, hashed bool)
 }
 
 // Book has the settings and lists that people have changed. *settings.Book implements it.
 type Book interface {
+	Records
 	Put(ctx context.Context, who string, changes ...settings.Change) error
+	PutMailboxes(ctx context.Context, who string, plan *mailboxes.Plan) error
+	MailboxIndex() *mailboxes.Index
+	People() policy.People
+}
+
+// Records are a Book that cannot be changed.
+type Records interface {
 	Of(owner, kind string) []settings.Record
+	All(kind string) iter.Seq[settings.Record]
 	Changes(f settings.Filter) []settings.Record
 	Saves(f settings.Filter, times ...time.Time) []settings.Save
 }

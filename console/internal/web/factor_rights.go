@@ -15,7 +15,7 @@ var ErrUnchecked = &Failure{Status: http.StatusServiceUnavailable, Text: "Second
 
 // FindFactor returns the second factor of a mailbox, or nil.
 func (c *Rights) FindFactor(mailbox string) (a *factor.Authenticator) {
-	if verifier := c.backend.Factors(); verifier != nil {
+	if verifier := c.conf.Site.Factors(); verifier != nil {
 		a, _ = verifier.Find(mailbox)
 	}
 	return a
@@ -31,14 +31,14 @@ func (c *Rights) FindHome(p *Person) (tenant string, ok bool) {
 // him, so besides the file his own tenant decides, or else all must require it. The others only withhold their roles.
 func (c *Rights) RequiresFactorOf(p *Person) bool {
 	isGuarded := c.FindFactor(p.Mailbox) == nil && len(c.listGuarded(p.Mailbox, p.Addresses)) > 0
-	if isGuarded || slices.ContainsFunc(c.listFileRoles(p.Addresses), c.backend.RequiresFactor) {
+	if isGuarded || slices.ContainsFunc(c.listFileRoles(p.Addresses), c.conf.Site.RequiresFactor) {
 		return true
 	}
 	if home, ok := c.FindHome(p); ok {
-		return c.backend.RequiresFactor(home)
+		return c.conf.Site.RequiresFactor(home)
 	}
 	left := p.Clone()
-	return len(left.DropRoles(c.backend.RequiresFactor)) > 0 && left.Highest() <= User
+	return len(left.DropRoles(c.conf.Site.RequiresFactor)) > 0 && left.Highest() <= User
 }
 
 // listFileRoles returns the tenants in which the file gives a role to one of some addresses. "" is the top level.
@@ -60,7 +60,7 @@ func (c *Rights) listGuarded(mailbox string, addresses []string) (tenants []stri
 		tenants = append(tenants, tenant)
 	}
 	for _, address := range addresses {
-		if address != mailbox && c.FindFactor(address) != nil && c.Setup.Resolver.FileMailbox(address) == address && !c.backend.TenureOf(address).IsOldName {
+		if address != mailbox && c.FindFactor(address) != nil && c.Setup.Resolver.FileMailbox(address) == address && !c.conf.Site.TenureOf(address).IsOldName {
 			tenants = append(tenants, c.listFileRoles(append(c.Setup.Resolver.AliasesThrough(address), address))...)
 		}
 	}
@@ -70,11 +70,11 @@ func (c *Rights) listGuarded(mailbox string, addresses []string) (tenants []stri
 // AwaitsFactor reports whether the list gives a role to a mailbox that may be the new name of somebody with a second
 // factor. An answer will bring that along, or say that it is not hers.
 func (c *Rights) AwaitsFactor(tenant, mailbox string) bool {
-	if index := c.Setup.MailboxIndex(); index == nil || index.Role(tenant, mailbox) == "" || c.FindFactor(mailbox) != nil {
+	if c.Setup.MailboxIndex().Role(tenant, mailbox) == "" || c.FindFactor(mailbox) != nil {
 		return false
 	}
 	hasFactor := func(address string) bool { return c.FindFactor(address) != nil }
-	return slices.ContainsFunc(c.backend.ListQuestions(false), func(q tenure.Question) bool {
+	return slices.ContainsFunc(c.conf.Site.ListQuestions(false), func(q tenure.Question) bool {
 		return q.Mailbox == mailbox && q.Earlier != mailbox && (hasFactor(q.Earlier) || slices.ContainsFunc(c.conf.Site.Addresses(mailbox), hasFactor))
 	})
 }
@@ -82,18 +82,18 @@ func (c *Rights) AwaitsFactor(tenant, mailbox string) bool {
 // withholdForCode takes those roles from p for which his session lacks a code: all if he has a second factor, and
 // otherwise those that require one. A pod without the records cannot tell, and takes all.
 func (c *Rights) withholdForCode(p *Person) {
-	if c.backend.Factors() == nil || p.Highest() <= User {
+	if c.conf.Site.Factors() == nil || p.Highest() <= User {
 		return
 	}
 	mailbox, _ := c.Mailbox(p.Mailbox) // it may have been renamed during the session
 	a := c.FindFactor(mailbox)
 	if c.HasProven(p.Session, a) {
-		p.LacksLink = len(p.DropRoles(func(tenant string) bool { return c.IsAmong(tenant, a.Lacks) && c.backend.RequiresFactor(tenant) })) > 0
+		p.LacksLink = len(p.DropRoles(func(tenant string) bool { return c.IsAmong(tenant, a.Lacks) && c.conf.Site.RequiresFactor(tenant) })) > 0
 		return
 	}
-	takesAll, guarded := a != nil || c.backend.Incomplete(), c.listGuarded(mailbox, p.Addresses)
+	takesAll, guarded := a != nil || c.conf.Site.Incomplete(), c.listGuarded(mailbox, p.Addresses)
 	p.LacksCode = len(p.DropRoles(func(tenant string) bool {
-		return takesAll || c.backend.RequiresFactor(tenant) || slices.Contains(guarded, tenant)
+		return takesAll || c.conf.Site.RequiresFactor(tenant) || slices.Contains(guarded, tenant)
 	})) > 0
 }
 
@@ -102,7 +102,7 @@ func (c *Rights) IsAmong(tenant string, names []string) bool {
 	if tenant == "" || len(names) == 0 {
 		return slices.Contains(names, tenant)
 	}
-	return slices.ContainsFunc(c.backend.TenureOf(policy.TenantOwner+tenant).Names, func(name string) bool { return slices.Contains(names, name) })
+	return slices.ContainsFunc(c.conf.Site.TenureOf(policy.TenantOwner+tenant).Names, func(name string) bool { return slices.Contains(names, name) })
 }
 
 // HasProven reports whether a session has shown a code of a, which may be nil.
@@ -165,9 +165,9 @@ func (c *Rights) LimitLink(p, other *Person) []string {
 // CheckFactors returns nil if there are second factors, and the visitor has to do with them.
 func (c *Rights) CheckFactors(q *Call) error {
 	switch {
-	case c.backend.Factors() == nil, q.Who.Highest() <= User && !q.Who.LacksCode && !q.Who.LacksLink:
+	case c.conf.Site.Factors() == nil, q.Who.Highest() <= User && !q.Who.LacksCode && !q.Who.LacksLink:
 		return ErrNotFound
-	case c.backend.Incomplete():
+	case c.conf.Site.Incomplete():
 		return ErrUnchecked
 	}
 	return nil

@@ -30,7 +30,7 @@ import (
 
 // A Gate is the only way to change the Book.
 type Gate struct {
-	*needs
+	conf    *Config
 	setup   *Setup
 	rights  *Rights
 	log     *Log
@@ -172,7 +172,7 @@ func (c *Gate) SaveEdit(q *Call, changes []settings.Change, list *ListEdit) erro
 func (c *Gate) savePermitted(q *Call, changes []settings.Change, list *ListEdit) (err error) {
 	var saved []audit.Change
 	if ctx := audit.Collect(settings.WithOperator(q.Context(), q.Who.All), &saved); list != nil {
-		err = c.lists.PutMailboxes(ctx, q.Who.Name, list.Plan)
+		err = c.conf.Book.PutMailboxes(ctx, q.Who.Name, list.Plan)
 	} else {
 		err = c.conf.Book.Put(ctx, q.Who.Name, changes...)
 	}
@@ -283,7 +283,7 @@ func (l ListChange) String() string {
 // ApplyPlan saves a plan, and returns what it has changed.
 func (c *Gate) ApplyPlan(q *Call, plan *mailboxes.Plan, force bool) (*ListChange, error) {
 	change := settings.Change{Owner: policy.TenantOwner + plan.Tenant, Kind: settings.Mailboxes}
-	plan.Roles = c.backend.Roles()
+	plan.Roles = c.conf.Site.Roles()
 	if err := c.SaveEdit(q, []settings.Change{change}, &ListEdit{plan, force}); err != nil {
 		return nil, err
 	}

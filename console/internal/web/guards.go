@@ -133,7 +133,7 @@ func (c *Gate) listRerouted(changes []settings.Change) (owners []string) {
 // WarnOfServers adds to the answer what a test finds with the visitor's rights. Its owners are of one tenant.
 func (c *Gate) WarnOfServers(ctx context.Context, q *Call, test backend.DomainTest) {
 	test.Inside, test.NamesServers = q.Who.All, c.rights.MaySet(q.Who, test.Owners[0], settings.Servers)
-	q.Once.Warnings = append(q.Once.Warnings, c.backend.TestDomains(ctx, test)...)
+	q.Once.Warnings = append(q.Once.Warnings, c.conf.Site.TestDomains(ctx, test)...)
 }
 
 // withPlannedTLS returns the context in which an attempt's servers are tested.
@@ -208,10 +208,10 @@ func (c *Gate) checkSecondFactor(a *attempt) error {
 	case a.Owner == policy.Everybody && !a.who.All:
 		return lackOfRights(factor.Setting, "This also applies to operators, so only they can change it.")
 	case a.Value != factor.Required:
-	case c.backend.Factors() == nil:
+	case c.conf.Site.Factors() == nil:
 		return Conflict(factor.Setting, "A second factor needs a store.")
 	case session.Mailbox != "" && session.WayIn() != ByHost && (!a.who.All || a.Owner == policy.Everybody):
-		if own, _ := c.backend.Factors().Find(session.Mailbox); own == nil {
+		if own, _ := c.conf.Site.Factors().Find(session.Mailbox); own == nil {
 			return Conflict(factor.Setting, "Set up your own second factor first, or this would lock you out.")
 		}
 	}
@@ -269,8 +269,8 @@ func (c *Gate) losesOwnRole(a *attempt, plan *mailboxes.Plan) bool {
 	}
 	return !slices.ContainsFunc(append([]string{mailbox}, p.Addresses...), func(address string) bool {
 		after, changes := plan.StateAfter(address)
-		if index := c.setup.MailboxIndex(); !changes && index != nil {
-			after.Role = index.Role(plan.Tenant, address)
+		if !changes {
+			after.Role = c.setup.MailboxIndex().Role(plan.Tenant, address)
 		}
 		isHis := (!changes || address == mailbox || after.Of == mailbox) && !slices.Contains(diverted, address)
 		return isHis && (after.Role == mailboxes.Admin || named[address] || slices.Contains(c.setup.Tenant(plan.Tenant).Admins, address))

@@ -33,7 +33,7 @@ var errJoinsUnseen = Conflict("", "This change joins or parts addresses, and has
 // after a page has shown them.
 func (c *Gate) checkJoins(q *Call, changes []settings.Change, list *ListEdit) (warnings []string, _ error) {
 	var joins []routing.Join
-	if book, can := c.lists.People().(joinForeseer); can && list != nil {
+	if book, can := c.conf.Book.People().(joinForeseer); can && list != nil {
 		joins = book.ForeseeListJoins(list.Plan)
 	} else if can {
 		joins = book.ForeseeJoins(changes)
@@ -69,7 +69,7 @@ func (c *Setup) MainDomain(owner string) string {
 	if _, err := policy.NormalDomain(owner); err != nil {
 		return ""
 	}
-	return c.backend.Adviser().Policy.MainDomain(owner)
+	return c.conf.Site.Adviser().Policy.MainDomain(owner)
 }
 
 // isOthers reports whether an address belongs to another tenant than an owner. Operators speak for all at the top level.

@@ -17,7 +17,7 @@ import (
 
 // A Log writes the lines of the audit trail, and those about our own faults.
 type Log struct {
-	*needs
+	conf   *Config
 	setup  *Setup
 	rights *Rights
 }
@@ -38,13 +38,13 @@ func (c *Log) SignIn(q *Call, p *Person, by way) {
 			s.Tenant = tenant
 		}
 	}
-	c.backend.Trail().SignIn(audit.Actor{Who: NameAuthor(p.Name), Peer: q.RemoteAddr}, s)
+	c.conf.Site.Trail().SignIn(audit.Actor{Who: NameAuthor(p.Name), Peer: q.RemoteAddr}, s)
 }
 
 // NoSignIn writes the line for a sign-in that is refused. proven says whether a link or an issuer names the address.
 func (c *Log) NoSignIn(peer, address string, by way, proven bool) {
 	tenant, _ := c.setup.TenantOf(address)
-	c.backend.Trail().SignIn(audit.Actor{Who: NameAuthor(address), Peer: peer}, audit.SignIn{Tenant: tenant, Way: string(by), Claimed: !proven})
+	c.conf.Site.Trail().SignIn(audit.Actor{Who: NameAuthor(address), Peer: peer}, audit.SignIn{Tenant: tenant, Way: string(by), Claimed: !proven})
 }
 
 // isVisit reports whether records of a kind are about a visit to mail. These have lines of their own.
@@ -58,7 +58,7 @@ func (c *Log) Access(q *Call, mailbox, kind, name string) {
 		name = ""
 	}
 	tenant, _ := c.setup.TenantOf(mailbox)
-	c.backend.Trail().Access(q.actor(), audit.Access{Tenant: tenant, Owner: mailbox, Kind: kind, ID: name})
+	c.conf.Site.Trail().Access(q.actor(), audit.Access{Tenant: tenant, Owner: mailbox, Kind: kind, ID: name})
 }
 
 // RefusedAccess writes the line for a message that the visitor may not have. Its id is left out: it has not been
@@ -66,7 +66,7 @@ func (c *Log) Access(q *Call, mailbox, kind, name string) {
 func (c *Log) RefusedAccess(q *Call, mailbox, kind string) {
 	if !c.rights.IsOwn(q.Who, mailbox) {
 		tenant, _ := c.setup.TenantOf(mailbox)
-		c.backend.Trail().RefusedAccess(q.actor(), audit.Access{Tenant: tenant, Owner: mailbox, Kind: kind})
+		c.conf.Site.Trail().RefusedAccess(q.actor(), audit.Access{Tenant: tenant, Owner: mailbox, Kind: kind})
 	}
 }
 
@@ -74,7 +74,7 @@ func (c *Log) RefusedAccess(q *Call, mailbox, kind string) {
 func (c *Log) Changes(q *Call, saved []audit.Change) {
 	saved = slices.DeleteFunc(saved, func(s audit.Change) bool { return isVisit(s.Kind) || s.Kind == backend.RejectionKind }) // these have other lines
 	saved = audit.Summarise(c.withTenants(saved))
-	c.backend.Trail().Changed(q.actor(), saved...)
+	c.conf.Site.Trail().Changed(q.actor(), saved...)
 }
 
 func (c *Log) withTenants(changes []audit.Change) []audit.Change {
@@ -101,7 +101,7 @@ func (c *Log) Refusal(q *Call, change settings.Change, err error) {
 	if isVisit(change.Kind) {
 		change.Name = ""
 	}
-	c.backend.Trail().Refused(q.actor(), c.withTenants([]audit.Change{{Owner: change.Owner, Kind: change.Kind, Name: change.Name}})[0])
+	c.conf.Site.Trail().Refused(q.actor(), c.withTenants([]audit.Change{{Owner: change.Owner, Kind: change.Kind, Name: change.Name}})[0])
 }
 
 // logRefusedRequest is Refusal for a request that was refused before its changes were known. Their kind is then the

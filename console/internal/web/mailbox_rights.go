@@ -33,7 +33,7 @@ func (c *Rights) ReservedIn(tenant string) func(address string) bool {
 // signing in it stands alone.
 func (c *Rights) isDetached(address string) bool {
 	index := c.Setup.MailboxIndex()
-	if index == nil || !index.Used() {
+	if !index.Used() {
 		return false
 	}
 	m, err := policy.ParseMailbox(address)
@@ -46,7 +46,7 @@ func (c *Rights) isDetached(address string) bool {
 
 // followRename returns the present name of a session's mailbox. Its role, settings and mail have moved there.
 func (c *Rights) followRename(mailbox string) string {
-	if t := c.backend.TenureOf(mailbox); !t.IsOldName || t.Lent != 0 || c.isDetached(mailbox) {
+	if t := c.conf.Site.TenureOf(mailbox); !t.IsOldName || t.Lent != 0 || c.isDetached(mailbox) {
 		return mailbox
 	}
 	m, _ := policy.ParseMailbox(mailbox) // it is canonical
@@ -75,7 +75,7 @@ func (c *Rights) withoutDetached(addresses []string, mailbox string) []string {
 // addListedRoles gives p the roles that his addresses have in lists of mailboxes.
 func (c *Rights) addListedRoles(p *Person) {
 	index := c.Setup.MailboxIndex()
-	if index == nil || !index.Used() {
+	if !index.Used() {
 		return
 	}
 	for _, address := range p.Addresses {

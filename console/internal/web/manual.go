@@ -45,7 +45,7 @@ func FindGuide(page string) string {
 
 // hasManual reports whether the reader can open the manual.
 func (v *View) hasManual() bool {
-	return v.Call.Who.Highest() >= Operator && v.server.backend.Manual() != nil
+	return v.Call.Who.Highest() >= Operator && v.server.conf.Site.Manual() != nil
 }
 
 // ListHelp returns the menu's links into the manual, if the reader can open it.
@@ -66,7 +66,7 @@ func (v *View) Cite(text string) template.HTML {
 		return template.HTML(template.HTMLEscapeString(text))
 	}
 	var out strings.Builder
-	for _, part := range manual.SplitCitations(v.server.backend.Manual(), text) {
+	for _, part := range manual.SplitCitations(v.server.conf.Site.Manual(), text) {
 		if part.Path == "" {
 			out.WriteString(template.HTMLEscapeString(part.Text))
 		} else {

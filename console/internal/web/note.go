@@ -48,7 +48,7 @@ func NameFirst(all []string) string {
 // of those in the configuration file, as nobody else can mend them.
 func (c *Gate) WarnOfIneffective(q *Call, owner string) {
 	if c.rights.Over(q.Who, owner) >= Admin {
-		q.Once.Warnings = append(q.Once.Warnings, c.rights.backend.ListIneffective(owner, q.Who.All)...)
+		q.Once.Warnings = append(q.Once.Warnings, c.rights.conf.Site.ListIneffective(owner, q.Who.All)...)
 	}
 }
 
@@ -157,7 +157,7 @@ func (c *Gate) NoteOfTyped(q *Call, owner string, add, remove Listing) *Note {
 	}
 	ctx, cancel := context.WithTimeout(q.Context(), time.Second)
 	defer cancel()
-	adviser := c.backend.Adviser()
+	adviser := c.conf.Site.Adviser()
 	for _, o := range c.findLatest(ctx, q.Who, add.Allow[0]) {
 		for _, one := range adviser.Cases(&o) {
 			if !remedy.IsStopped(&o) || !slices.Contains(adviser.Policy.LevelsOf(one.Mailbox), owner) {

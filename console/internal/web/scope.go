@@ -133,7 +133,7 @@ func (c *Rights) OwnersIn(p *Person, scope string) []string {
 // TenantInScope returns the tenant for a page that knows nothing smaller. ok is false if the page is not narrowed.
 func (c *Rights) TenantInScope(q *Call) (tenant string, ok bool) {
 	tenant, _ = c.Setup.TenantOf(q.Scope)
-	if named, _ := c.backend.CountTenants(); q.Scope == "" || named == 0 && tenant == "" {
+	if named, _ := c.conf.Site.CountTenants(); q.Scope == "" || named == 0 && tenant == "" {
 		return "", false
 	}
 	return tenant, q.Who.in(tenant) >= Helpdesk

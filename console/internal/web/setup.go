@@ -26,9 +26,9 @@ import (
 // A Setup answers what the configuration file and people's changes say together: which tenant an owner has, and which
 // settings. It knows no rights.
 type Setup struct {
-	*needs
-	Resolver Resolver
-	plan     *plan // nil, but in the result of withPlan
+	conf     *Config
+	Resolver Resolver // the Site, or a memo of it
+	plan     *plan    // nil, but in the result of withPlan
 }
 
 // Now returns the time.
@@ -44,10 +44,10 @@ func (c *Setup) HasVault() bool { return c.conf.Desk != nil && c.conf.Desk.Vault
 func (c *Setup) TakesReports() bool { return c.conf.Report != nil }
 
 // Sender returns the From address of sign-in mail.
-func (c *Setup) Sender() string { return cmp.Or(c.conf.Sender, c.backend.Sender()) }
+func (c *Setup) Sender() string { return c.conf.Site.Sender() }
 
-// MailboxIndex returns the lists of mailboxes, or nil if the Book has none.
-func (c *Setup) MailboxIndex() *mailboxes.Index { return c.lists.MailboxIndex() }
+// MailboxIndex returns the lists of mailboxes.
+func (c *Setup) MailboxIndex() *mailboxes.Index { return c.conf.Book.MailboxIndex() }
 
 // Tenures returns what package tenure asks about addresses.
 func (c *Setup) Tenures() tenure.Names { return names{c} }
@@ -62,7 +62,7 @@ func (c *Setup) TenantOf(owner string) (tenant string, ok bool) {
 		return name, known
 	}
 	if tenant, name, is := group.ParseOwner(owner); is {
-		return tenant, slices.Contains(c.backend.GroupNames(tenant), name)
+		return tenant, slices.Contains(c.conf.Site.GroupNames(tenant), name)
 	}
 	return c.conf.Site.TenantOf(policy.DomainOf(owner))
 }
@@ -104,7 +104,7 @@ func (c *Setup) homeOf(mailbox string) string {
 	if mailbox == "" {
 		return ""
 	}
-	if domain := policy.DomainOf(mailbox); c.backend.WasClaimed(domain) {
+	if domain := policy.DomainOf(mailbox); c.conf.Site.WasClaimed(domain) {
 		tenant, _ := c.TenantOf(domain)
 		return tenant
 	}
@@ -113,12 +113,12 @@ func (c *Setup) homeOf(mailbox string) string {
 
 // MarkOf returns the tenure.Tenure.Mark of a mailbox, or else of a tenant. A session ends when that changes, too.
 func (c *Setup) MarkOf(mailbox, tenant string) string {
-	return c.backend.TenureOf(cmp.Or(mailbox, policy.TenantOwner+tenant)).Mark
+	return c.conf.Site.TenureOf(cmp.Or(mailbox, policy.TenantOwner+tenant)).Mark
 }
 
 // ownersIn returns the owners that stand for a tenant's mail.
 func (c *Setup) ownersIn(t Tenant) []string {
-	if named, _ := c.backend.CountTenants(); t.Name == "" && named > 0 { // an empty name would stand for everybody
+	if named, _ := c.conf.Site.CountTenants(); t.Name == "" && named > 0 { // an empty name would stand for everybody
 		return t.Domains
 	}
 	return []string{policy.TenantOwner + t.Name}
@@ -133,7 +133,7 @@ func (n names) Mailbox(address string) string { return n.c.conf.Site.Mailbox(add
 
 func (n names) Addresses(mailbox string) []string { return n.c.conf.Site.Addresses(mailbox) }
 
-func (n names) TenureOf(owner string) tenure.Tenure { return n.c.backend.TenureOf(owner) }
+func (n names) TenureOf(owner string) tenure.Tenure { return n.c.conf.Site.TenureOf(owner) }
 
 // Meaning returns a sentence that says what a rule has found in a message. Only the site knows a module's own rules.
 func (c *Setup) Meaning(rule string) string {
@@ -143,7 +143,7 @@ func (c *Setup) Meaning(rule string) string {
 func (c *Setup) Levels(owner string) []string {
 	tenant, _ := c.TenantOf(owner)
 	levels := policy.Levels(owner, tenant)
-	if withGroup := c.backend.LevelsOf(owner); len(withGroup) > len(levels) {
+	if withGroup := c.conf.Site.LevelsOf(owner); len(withGroup) > len(levels) {
 		return withGroup
 	}
 	return levels
@@ -198,7 +198,7 @@ func (c *Setup) Changed(owner string) (v Values) {
 	v.Language, v.Brand = ChangedLook(c.conf.Book, owner)
 	v.Admins, v.Helpdesk = c.Names(owner, settings.Admin), c.Names(owner, settings.Helpdesk)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
-		v.Domains = c.backend.DomainsOf(name)
+		v.Domains = c.conf.Site.DomainsOf(name)
 	}
 	return v
 }
@@ -211,9 +211,9 @@ func (c *Setup) Names(owner, kind string) []string {
 	return all
 }
 
-// under returns v with those settings replaced that w, a more specific level, sets. It ignores the
+// Under returns v with those settings replaced that w, a more specific level, sets. It ignores the
 // people and aliases of w.
-func (v Values) under(w Values) Values {
+func (v Values) Under(w Values) Values {
 	v.Thresholds = Overlay(v.Thresholds, w.Thresholds)
 	v.SubjectMark = cmp.Or(w.SubjectMark, v.SubjectMark)
 	v.Sensitivity = cmp.Or(w.Sensitivity, v.Sensitivity)
@@ -249,7 +249,7 @@ func (c *Setup) InForce(owner string) (v Values) {
 // the levels above. Allow and block lists are not included.
 func (c *Setup) At(owner string) Values {
 	file, changed := c.conf.Site.File(owner), c.Changed(owner)
-	v := Values{}.under(file).under(changed)
+	v := Values{}.Under(file).Under(changed)
 	v.Admins, v.Helpdesk = Union(file.Admins, changed.Admins), Union(file.Helpdesk, changed.Helpdesk)
 	if len(file.Aliases)+len(changed.Aliases) > 0 {
 		v.Aliases = map[string]string{}
@@ -292,13 +292,13 @@ func (c *Setup) FindTLS(owner string) (mode string) {
 // HasRule reports whether one of some levels has a user rule of this name in force.
 func (c *Setup) HasRule(name string, levels []string) bool {
 	return slices.ContainsFunc(levels, func(level string) bool {
-		return slices.ContainsFunc(c.backend.OwnLevel(level).UserRules, func(r policy.UserRule) bool { return r.Name == name })
+		return slices.ContainsFunc(c.conf.Site.OwnLevel(level).UserRules, func(r policy.UserRule) bool { return r.Name == name })
 	})
 }
 
-// StoreFor is backend.Provisioned.Provided for some settings. Everyday keys need no provision.route.
+// StoreFor is backend.Provider.Provided for some settings. Everyday keys need no provision.route.
 func (c *Setup) StoreFor(names ...string) (_ provision.Store, ok bool) {
-	store, ok := c.backend.Provided()
+	store, ok := c.conf.Site.Provided()
 	return store, ok || store.Book != nil && ruleset.AreEveryday(names...)
 }
 
@@ -356,8 +356,8 @@ func (c *Setup) testServer(ctx context.Context, owner, server string, inside boo
 	}
 	ctx = routing.WithDomains(ctx, added)
 	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
-	if !isTenant || name == "" || len(c.Tenant(name).Domains) > 0 || c.backend.InFile(name) {
+	if !isTenant || name == "" || len(c.Tenant(name).Domains) > 0 || c.conf.Site.InFile(name) {
 		return c.conf.Site.Test(ctx, owner, server, inside)
 	}
-	return c.backend.TestNew(ctx, cmp.Or(added...), server, inside)
+	return c.conf.Site.TestNew(ctx, cmp.Or(added...), server, inside)
 }

@@ -54,7 +54,7 @@ func (c *Gate) SignOut(q *Call, mailbox string) error {
 
 // StampMailbox returns a text that changes whenever a mailbox is signed out. Until then it is the address, as in 0.8.0.
 func (c *Sessions) StampMailbox(mailbox string) string {
-	if last := c.backend.LastSignOut(mailbox); last != 0 {
+	if last := c.conf.Site.LastSignOut(mailbox); last != 0 {
 		return fmt.Sprint(mailbox, "\t", last)
 	}
 	return mailbox

@@ -8,14 +8,17 @@ import (
 
 	"sluice/internal/parse/banlist"
 	"sluice/internal/problem"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
 
 // A Site is the configuration in force. Its methods may be called at any time; only Takes, Test and
-// Status wait for other machines. Owners are as in package policy (policy.TenantOwner). See also
-// Resolver.
+// Status wait for other machines. Owners are as in package policy (policy.TenantOwner).
 type Site interface {
+	Resolver
+	backend.Site[Tenant, DNSRecord]
+
 	// Tenants returns all tenants. The first has no name: it stands for the top level of the
 	// configuration, and has the domains without a tenant. Implied ones come last. The slice must
 	// not be changed.
@@ -49,6 +52,26 @@ type Site interface {
 	Test(ctx context.Context, owner, server string, inside bool) error
 	// Status asks all pods for their state.
 	Status(ctx context.Context) Status
+}
+
+// A Resolver has the policy by which mail is judged, and finds tenants and aliases without reading them all. Only
+// Refresh waits.
+type Resolver interface {
+	// Refresh puts all changes in force that this pod has. The console calls it before it answers,
+	// and after it has saved.
+	Refresh()
+	// InForce returns the settings in force for an owner, but for admins, helpdesk, aliases, lists
+	// and a tenant's servers.
+	InForce(owner string) Values
+	// Tenant returns the element of Tenants with this name.
+	Tenant(name string) (t Tenant, ok bool)
+	// TenantsNaming returns the tenants that have an address as admin or helpdesk, in the file or by
+	// a change. It may return more.
+	TenantsNaming(address string) []string
+	// AliasesThrough returns the aliases whose mail goes to an address, or passes it on its way.
+	AliasesThrough(address string) []string
+	// FileMailbox is Mailbox without the aliases that people have made.
+	FileMailbox(address string) string
 }
 
 // A Tenant is one customer of an installation.

@@ -17,11 +17,11 @@ import (
 
 // tokenHolder returns the program that has a tenant's own token, or nil. Then the error may say why.
 func (c *Sessions) tokenHolder(token string) (*Person, error) {
-	store, ok := c.backend.Provided()
+	store, ok := c.conf.Site.Provided()
 	if !ok {
 		return nil, nil
 	}
-	if c.backend.Incomplete() { // the missing records may have the token, or say who its maker is
+	if c.conf.Site.Incomplete() { // the missing records may have the token, or say who its maker is
 		return nil, ErrIncomplete
 	}
 	tenant, t, ok := store.FindToken(token)
@@ -67,7 +67,7 @@ func describeEnd(t provision.Token) string {
 
 // ListTokens returns a tenant's tokens, and says which have ended.
 func (c *Rights) ListTokens(tenant string) []provision.Token {
-	store, ok := c.backend.Provided()
+	store, ok := c.conf.Site.Provided()
 	if !ok {
 		return nil
 	}

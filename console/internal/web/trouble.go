@@ -12,7 +12,7 @@ import (
 // staff those of their tenants. It waits for nobody.
 func (c *Rights) ProblemsFor(p *Person) []problem.Problem {
 	if p.All {
-		return c.backend.LatestProblems()
+		return c.conf.Site.LatestProblems()
 	}
 	names := slices.Sorted(maps.Keys(p.Tenants))
 	if p.Everywhere != Nobody && p.Tenants[""] == Nobody {
@@ -20,7 +20,7 @@ func (c *Rights) ProblemsFor(p *Person) []problem.Problem {
 	}
 	var all []problem.Problem
 	for _, name := range names {
-		all = append(all, c.backend.ProblemsOf(name)...)
+		all = append(all, c.conf.Site.ProblemsOf(name)...)
 	}
 	slices.SortStableFunc(all, func(a, b problem.Problem) int { return b.Severity.Rank() - a.Severity.Rank() })
 	return all
@@ -87,4 +87,4 @@ func (v *View) MarkFor(item NavItem) mark {
 func (v *View) Since(t time.Time) string { return problem.Clock(t, v.Now) }
 
 // HasDelivered reports whether the site is known to have delivered any mail.
-func (v *View) HasDelivered() bool { return v.server.rights.backend.HasDelivered() }
+func (v *View) HasDelivered() bool { return v.server.rights.conf.Site.HasDelivered() }

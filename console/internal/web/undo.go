@@ -14,7 +14,7 @@ var ErrChangedAgain = &Failure{Status: http.StatusBadRequest, Text: "Somebody ha
 // FilterChanges returns the filter for the changes that p may see.
 func (c *Rights) FilterChanges(p *Person) settings.Filter {
 	f := settings.Filter{Present: !p.All, Within: c.ReachOf(p)}
-	if p.All && c.backend.Provisions() {
+	if p.All && c.conf.Site.Provisions() {
 		return f // also those of tenants and domains that were removed
 	}
 	f.Owner = func(owner string) bool {
@@ -22,7 +22,7 @@ func (c *Rights) FilterChanges(p *Person) settings.Filter {
 		if r == Nobody && p.All && IsMailbox(owner) { // staff at a foreign domain have second factors
 			return c.PersonAt(owner).Highest() > User
 		}
-		return r > User || r == User && (owner == p.Mailbox || c.backend.TenureOf(owner).Lent == 0) // the past of an alias is not his
+		return r > User || r == User && (owner == p.Mailbox || c.conf.Site.TenureOf(owner).Lent == 0) // the past of an alias is not his
 	}
 	return f
 }

@@ -207,7 +207,7 @@ func (v *View) OpenQuestions() string {
 		return ""
 	}
 	seen := map[string]bool{}
-	for _, q := range c.backend.ListQuestions(false) {
+	for _, q := range c.conf.Site.ListQuestions(false) {
 		if seen[q.Tenant] {
 			continue
 		}

@@ -9,12 +9,6 @@ import (
 	"sluice/internal/filter/reported"
 )
 
-// Reports has the reports of spam and ham that are in force.
-type Reports interface {
-	// ReportDesk returns nil if no records of reports are kept.
-	ReportDesk() *ReportDesk
-}
-
 // A ReportDesk lists reports and undoes them. It checks no rights.
 type ReportDesk struct {
 	*reported.Index

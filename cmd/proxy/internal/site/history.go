@@ -1,4 +1,4 @@
 package site
 
-// KeepsSubjects implements backend.History.
+// KeepsSubjects implements backend.Site.
 func (s *Site) KeepsSubjects() bool { return s.Config().Tracking.Subjects }

@@ -33,19 +33,10 @@ import (
 	"sluice/internal/ui/lesson"
 	"sluice/internal/vault"
 	"sluice/policy"
-	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/store/seal"
 	"sluice/stream/wire"
 	"sluice/tracking"
-)
-
-// A method that stops matching must fail the build, and not turn a feature off.
-var (
-	_ console.Site                                    = (*Site)(nil)
-	_ console.Resolver                                = (*Site)(nil)
-	_ backend.Site[console.Tenant, console.DNSRecord] = (*Site)(nil)
-	_ quarantine.Site                                 = (*Site)(nil)
 )
 
 // A Site has the configuration in force.
@@ -82,7 +73,7 @@ type Parts struct {
 	Trail       *audit.Trail
 	Reports     *backend.ReportDesk // nil: fingerprints are off
 	ConfigFile  string              // as in backend.Installation
-	Manual      fs.FS               // as in backend.Documented
+	Manual      fs.FS               // as in backend.Site
 
 	// Status asks all pods how they are.
 	Status func(context.Context) console.Status
@@ -97,7 +88,7 @@ type Parts struct {
 	Ordered func() tls.Certificate
 	// Commanded returns the entries made by "sluice list".
 	Commanded func() []console.Commanded
-	// BeginLesson is that of backend.Learner.
+	// BeginLesson is that of backend.Site.
 	BeginLesson func(lesson.Options) (lesson.Lesson, error)
 	// SendSampleDigest is that of backend.Readiness.
 	SendSampleDigest func(ctx context.Context, mailbox string) error
@@ -107,7 +98,7 @@ type Parts struct {
 	Renewed func(old, next *State)
 }
 
-// Manual implements backend.Documented.
+// Manual implements backend.Site.
 func (s *Site) Manual() fs.FS { return s.Parts.Manual }
 
 // A Server asks mail servers whether they take a recipient. *stream.Server implements it.
@@ -125,7 +116,7 @@ func Open(c settings.Config, lists *policy.LiveLists) *Site {
 	return s
 }
 
-// Learns and BeginLesson implement backend.Learner.
+// Learns and BeginLesson implement backend.Site.
 func (s *Site) Learns() bool { return s.Config().LearnsOnline() }
 
 func (s *Site) BeginLesson(o lesson.Options) (lesson.Lesson, error) { return s.Parts.BeginLesson(o) }
@@ -157,5 +148,5 @@ func (s *Site) ReleaseWord(tenant string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// ReportDesk implements backend.Reports.
+// ReportDesk implements backend.Site.
 func (s *Site) ReportDesk() *backend.ReportDesk { return s.Parts.Reports }

@@ -10,7 +10,7 @@ import (
 	"sluice/settings"
 )
 
-// Trail implements backend.Audited.
+// Trail implements backend.Site.
 func (s *Site) Trail() *audit.Trail { return s.Parts.Trail }
 
 // Factors implements backend.SecondFactors, as the next two methods do.

@@ -172,7 +172,7 @@ func (s *Site) inFile(name string) bool {
 	return is
 }
 
-// Tenant implements console.Resolver.
+// Tenant implements console.Site.
 func (s *Site) Tenant(name string) (console.Tenant, bool) {
 	x, in, t := s.tenantIndex(), s.Policy(), s.section(name)
 	if t == nil {
@@ -243,7 +243,7 @@ func (s *Site) CountTenants() (all, implied int) {
 	return s.Policy().CountTenants(), len(s.tenantIndex().implied)
 }
 
-// TenantsNaming implements console.Resolver.
+// TenantsNaming implements console.Site.
 func (s *Site) TenantsNaming(address string) []string {
 	return append(s.book.TenantsNaming(address), s.tenantIndex().byStaff[address]...)
 }

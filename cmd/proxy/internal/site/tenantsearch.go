@@ -19,7 +19,7 @@ type tenantSearch struct {
 	starts []int              // of each tenant's lines
 }
 
-// FindTenants implements backend.TenantFinder.
+// FindTenants implements backend.Site.
 func (s *Site) FindTenants(part string, most int) (names []string) {
 	in, x := s.Policy(), &s.index.search
 	all := in.Tenants()

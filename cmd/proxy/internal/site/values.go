@@ -92,7 +92,7 @@ func (s *Site) File(owner string) console.Values {
 	return v
 }
 
-// InForce implements console.Resolver.
+// InForce implements console.Site.
 func (s *Site) InForce(owner string) console.Values {
 	in := s.Policy()
 	now := in.InForce(owner)
