@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"sluice/internal/filter/catalog"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
 
@@ -23,11 +24,11 @@ func TestNoFieldToHoldWithoutAQuarantine(t *testing.T) {
 }
 
 func TestMailDoesNotFlowWithoutAServer(t *testing.T) {
-	s := Status{Pods: []Pod{{OK: true}}, Servers: []Peer{{}}}
+	s := backend.Status{Pods: []backend.Pod{{OK: true}}, Servers: []backend.Peer{{}}}
 	if s.Flows() {
 		t.Error("it flows while the only server is down")
 	}
-	if s.Servers = append(s.Servers, Peer{OK: true}); !s.Flows() {
+	if s.Servers = append(s.Servers, backend.Peer{OK: true}); !s.Flows() {
 		t.Error("it does not flow to the second server")
 	}
 }

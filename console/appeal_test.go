@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/fingerprint"
 	"sluice/internal/filter/reported"
 	"sluice/internal/ui/backend"
@@ -65,14 +66,14 @@ func TestChangesShowRejections(t *testing.T) {
 	w.fill()
 	w.addReports()
 	made := &reported.Record{ID: "new", Time: w.now(), Role: reported.Operator, Copies: true, Message: annsMail}
-	w.Report = func(_ context.Context, r Report) (Reported, error) {
+	w.Report = func(_ context.Context, r web.Report) (web.Reported, error) {
 		if r.Ham {
 			w.site.reports.Remove(made.ID)
 		} else if !r.Gentle {
 			w.site.reports.Put(made)
 			return Reported{Result: "counted", Record: made}, nil
 		}
-		return Reported{Result: "counted"}, nil
+		return web.Reported{Result: "counted"}, nil
 	}
 	ops := w.as("operator", "")
 	ops.press("/mail/"+annsMail+"/report", "as", "spam")

@@ -15,6 +15,7 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/settings"
@@ -31,7 +32,7 @@ func newBlockingSite(t *testing.T) *blockingSite {
 	w := newWorld(t)
 	w.site.tenants[2].Domains = []string{"school.test", "annex.test"}
 	aliases := map[string]string{"info@school.test": "ann@school.test", "far@school.test": "eve@annex.test", "nurse@school.test": "dr@clinic.test"}
-	w.site.aliases, w.site.files["tenant:school"] = aliases, Values{Aliases: aliases, Admins: []string{"it@school.test"}, Helpdesk: []string{"help@school.test"}}
+	w.site.aliases, w.site.files["tenant:school"] = aliases, backend.Values{Aliases: aliases, Admins: []string{"it@school.test"}, Helpdesk: []string{"help@school.test"}}
 	s := &blockingSite{&judgingSite{Site: w.Site, w: w}, map[string][]string{}}
 	s.file.Routes = []policy.Route{
 		{Name: "school", Tenant: "school", Domains: []string{"school.test"}, MX: true}, {Name: "annex", Tenant: "school", Domains: []string{"annex.test"}, MX: true},

@@ -172,7 +172,7 @@ func TestChecklistOffersTheLanguageModel(t *testing.T) {
 	w.site.shadow = []string{"shadow"}
 	ops := w.as("operator", "")
 	for _, isOn := range []bool{false, true} {
-		w.site.status.Layers = []Layer{{Name: "llm", Title: "Language model", On: isOn}}
+		w.site.status.Layers = []backend.Layer{{Name: "llm", Title: "Language model", On: isOn}}
 		ops.get("/status")
 		w.status.Wait()
 		ops.wantStatusPage(!isOn, "A language model is optional")

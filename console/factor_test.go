@@ -16,6 +16,7 @@ import (
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -24,7 +25,7 @@ const schoolAdmin, schoolHelp, schoolOps = "it@school.test", "help@school.test",
 
 // testFactors are the second factors in a book.
 type testFactors struct {
-	Site
+	backend.Site
 	book       *settings.Book
 	file       map[string]bool
 	incomplete bool

@@ -72,7 +72,7 @@ func TestHeaders(t *testing.T) {
 }
 
 // A halfMail has a pod that does not answer.
-type halfMail struct{ Mail }
+type halfMail struct{ web.Mail }
 
 var gone = tracking.Pod{Name: "pod-2"}
 
@@ -102,7 +102,7 @@ func TestPodThatDoesNotAnswer(t *testing.T) {
 
 // A lateMail has a pod that misses the first question.
 type lateMail struct {
-	Mail
+	web.Mail
 	wasAsked bool
 }
 

@@ -7,13 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/settings"
 	"sluice/tracking"
 )
 
 // A slowMail runs out of time a day further back with each page, and counts its pages.
 type slowMail struct {
-	Mail
+	web.Mail
 	pages *int
 }
 
@@ -25,7 +26,7 @@ func (m slowMail) Search(ctx context.Context, q tracking.Query) (tracking.Result
 }
 
 // A storedMail finds all mail in the stores, as after a restart: none of it is counted.
-type storedMail struct{ Mail }
+type storedMail struct{ web.Mail }
 
 func (m storedMail) Search(ctx context.Context, q tracking.Query) (tracking.Result, error) {
 	r, err := m.Mail.Search(ctx, q)

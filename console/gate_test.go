@@ -292,7 +292,7 @@ func TestEveryChangeByEveryRoleAndWay(t *testing.T) {
 	for _, nothing := range []bool{false, true} {
 		for i := range w.site.tenants {
 			if nothing {
-				w.site.tenants[i].May = May{}
+				w.site.tenants[i].May = backend.May{}
 			}
 		}
 		for _, c := range trials {

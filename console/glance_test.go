@@ -16,7 +16,7 @@ func TestOutageIsMarked(t *testing.T) {
 		t.Error("the menu has a mark while mail flows")
 	}
 	site.ofSite = []problem.Problem{{Code: problem.MailRefused, Severity: problem.Waiting, Since: noon}}
-	w.site.status.Problems = []Problem{Problem(site.ofSite[0])}
+	w.site.status.Problems = []problem.Problem{problem.Problem(site.ofSite[0])}
 	wantOnPage(t, text(ops.get("/overview")), mark)
 	wantOnPage(t, text(ops.get("/status")), mark, `<h1 class="bad">Mail is bouncing`, "Reachable")
 }

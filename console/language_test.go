@@ -14,6 +14,8 @@ import (
 	"golang.org/x/net/html"
 
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
+	"sluice/internal/ui/brand"
 	"sluice/internal/ui/language"
 	"sluice/internal/vault"
 	"sluice/quarantine"
@@ -201,9 +203,9 @@ func TestBrandOnPages(t *testing.T) {
 // brandedSite has a brand at the top level of its file.
 type brandedSite struct{ *fakeSite }
 
-var testBrand = Brand{Name: "Northfield", Logo: svgLogo, Colour: "#ffdd00"}
+var testBrand = brand.Brand{Name: "Northfield", Logo: svgLogo, Colour: "#ffdd00"}
 
-func (s brandedSite) File(owner string) Values {
+func (s brandedSite) File(owner string) backend.Values {
 	v := s.fakeSite.File(owner)
 	if owner == "tenant:" {
 		v.Brand = testBrand
@@ -279,7 +281,7 @@ func TestBrandNameStaysInItsField(t *testing.T) {
 type plannedSite struct {
 	deskSite
 	language string
-	brand    Brand
+	brand    brand.Brand
 }
 
 func (s plannedSite) Plan(mailbox string) quarantine.Plan {

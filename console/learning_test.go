@@ -15,6 +15,7 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/filter/learning"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/lesson"
 	"sluice/settings"
 )
@@ -128,7 +129,7 @@ func TestUploadsThatTeachNothing(t *testing.T) {
 		{broken, 400, "not arrived whole", nil},
 		{makeUpload("Inbox", anMbox), 503, "other mail", func(w *world) { w.site.lesson.open = true }},
 		{makeUpload("Inbox", anMbox), 503, "Not saved", func(w *world) { w.book.fails = settings.ErrNotSaved }},
-		{makeUpload("Inbox", anMbox), 403, "not change it", func(w *world) { w.site.tenants[2].May = May{} }},
+		{makeUpload("Inbox", anMbox), 403, "not change it", func(w *world) { w.site.tenants[2].May = backend.May{} }},
 		{makeUpload("Inbox", anMbox), 404, "turned off", func(w *world) { w.setSite(w.site) }},
 	} {
 		w := newWorld(t)

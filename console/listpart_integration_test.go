@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"sluice/internal/parse/banlist"
+	"sluice/internal/ui/backend"
 )
 
 func TestLongListsInChromium(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	w.afterReset = func() { w.blockMany("school.test", 120) }
-	w.site.files["school.test"] = Values{Banned: banlist.Entries{Words: []string{"casino"}}}
+	w.site.files["school.test"] = backend.Values{Banned: banlist.Entries{Words: []string{"casino"}}}
 	w.lookAt(t, []screen{{"lists-long", "user", "it@school.test", "/lists/school.test?q=x.test&next=block-50", "[name=remove_block]"}},
 		func(scheme string, width int64) bool { return (scheme == "dark") == (width == 320) })
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"sluice/internal/parse/banlist"
+	"sluice/internal/ui/backend"
 	"sluice/settings"
 )
 
@@ -50,12 +51,12 @@ func TestListsHavePages(t *testing.T) {
 	for owner, who := range map[string]string{ann: ann, "school.test": "help@school.test", "tenant:school": "it@school.test"} {
 		w := newWorld(t)
 		v, path := w.as("user", who), "/lists/"+owner
-		w.site.files[owner] = Values{}
+		w.site.files[owner] = backend.Values{}
 		w.blockMany(owner, 50)
 		wantTexts(t, text(v.get(path)), []string{"s00000@x.test"}, `role="search"`, "Older")
 
 		w.blockMany(owner, 120)
-		w.site.files[owner] = Values{Block: []string{"s00007@x.test", "File.test"}}
+		w.site.files[owner] = backend.Values{Block: []string{"s00007@x.test", "File.test"}}
 		var got, want []string
 		for i := 119; i >= 0; i-- {
 			want = append(want, fmt.Sprintf("s%05d@x.test", i))
@@ -80,7 +81,7 @@ func TestListsHavePages(t *testing.T) {
 func TestListsAreSearched(t *testing.T) {
 	w := newWorld(t)
 	w.blockMany("tenant:school", 120)
-	w.site.files["tenant:school"] = Values{Allow: []string{"File.test"}, Banned: banlist.Entries{Words: []string{"casino"}}}
+	w.site.files["tenant:school"] = backend.Values{Allow: []string{"File.test"}, Banned: banlist.Entries{Words: []string{"casino"}}}
 	w.save("it@school.test", listed("tenant:school", settings.Allow, "xn--bcher-kva.test"), listed("school.test", settings.Block, "below.test"))
 	it := w.as("user", "it@school.test")
 	for query, want := range map[string]string{
@@ -102,7 +103,7 @@ func TestListsAreSearched(t *testing.T) {
 func TestListsKeepThePlace(t *testing.T) {
 	const path, place = "/lists/school.test", "q=s000&next=block-50"
 	w := newWorld(t)
-	w.site.files["school.test"] = Values{}
+	w.site.files["school.test"] = backend.Values{}
 	w.blockMany("school.test", 200)
 	w.save(ann, listed(ann, settings.Allow, "new.test"))
 	it := w.as("user", "it@school.test")
@@ -145,7 +146,7 @@ func TestLastPageOfListIsNeverEmpty(t *testing.T) {
 func TestLongListsMakeNoLargePage(t *testing.T) {
 	const owner = "tenant:school"
 	measure := func(n int) int {
-		w, file := newWorld(t), Values{}
+		w, file := newWorld(t), backend.Values{}
 		var links []settings.Change
 		for i := range n {
 			file.Allow, file.Banned.Words = append(file.Allow, fmt.Sprintf("f%d.test", i)), append(file.Banned.Words, fmt.Sprintf("word%d", i))

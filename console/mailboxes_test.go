@@ -14,6 +14,7 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/directory"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
 
@@ -124,9 +125,9 @@ func TestMailboxesAndRights(t *testing.T) {
 	tom.wantAnswer(200, `"role":"admin"`, "GET", schoolBoxes, "")
 	tom.wantAnswer(404, "", "GET", "/mailboxes/tenant:clinic", "")
 
-	school := &w.site.tenants[slices.IndexFunc(w.site.tenants, func(t Tenant) bool { return t.Name == "school" })]
+	school := &w.site.tenants[slices.IndexFunc(w.site.tenants, func(t backend.Tenant) bool { return t.Name == "school" })]
 	may := school.May
-	school.May = May{Admins: []string{"mailboxes"}}
+	school.May = backend.May{Admins: []string{"mailboxes"}}
 	for _, body := range []string{
 		`{"add":[{"address":"ann@school.test","role":"helpdesk"}]}`, `{"add":["tom@school.test"]}`, `{"remove":["tom@school.test"]}`,
 		`{"add":[{"address":"ann@school.test","addresses":["help@school.test"]}]}`, `{"add":[{"address":"ann@school.test","addresses":["tom@school.test"]}]}`,
@@ -134,7 +135,7 @@ func TestMailboxesAndRights(t *testing.T) {
 		it.wantAnswer(403, "admin or helpdesk", "POST", schoolBoxes, body)
 	}
 	it.wantAnswer(200, "", "POST", schoolBoxes, `{"add":["bea@school.test"]}`)
-	school.May = May{Admins: []string{"people"}}
+	school.May = backend.May{Admins: []string{"people"}}
 	it.wantAnswer(403, "", "POST", schoolBoxes, `{"add":["eve@school.test"]}`)
 	school.May = may
 

@@ -13,6 +13,7 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/problem"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/manual"
 )
 
@@ -38,7 +39,7 @@ func (manualFiles) ReadDir(name string) (kept []fs.DirEntry, err error) {
 	return kept, err
 }
 
-type documentedSite struct{ Site }
+type documentedSite struct{ backend.Site }
 
 func (documentedSite) Manual() fs.FS { return manualFiles{} }
 
@@ -87,7 +88,7 @@ func TestConsoleWithoutManualNamesItsFiles(t *testing.T) {
 func TestStatusLinksWhatTheAPINames(t *testing.T) {
 	w := newWorldWithManual(t)
 	remedy := manual.Locate("Ask <b>. See docs/install.md#add-a-store.")
-	w.site.status.Problems = []Problem{{Code: problem.StoreFailing, What: "A store fails", Remedy: remedy}}
+	w.site.status.Problems = []problem.Problem{{Code: problem.StoreFailing, What: "A store fails", Remedy: remedy}}
 	operator := w.as("operator", "")
 	page := text(operator.get("/status"))
 	for _, want := range []string{`Ask &lt;b&gt;. See <a href="/manual/install#add-a-store">`, `href="/manual/reference/problems#store_failing"`} {
@@ -174,7 +175,7 @@ func TestLinksIntoAndWithinTheManual(t *testing.T) {
 	smtptest.Unraced(t, "one goroutine reads documents")
 	w := newWorldWithManual(t)
 	for _, code := range problem.Codes() {
-		w.site.status.Problems = append(w.site.status.Problems, Problem{Code: code, What: "It fails"})
+		w.site.status.Problems = append(w.site.status.Problems, problem.Problem{Code: code, What: "It fails"})
 	}
 	c := crawler{t, w.as("operator", ""), map[string]string{}}
 	status := text(c.visitor.get("/status"))

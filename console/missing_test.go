@@ -10,11 +10,12 @@ import (
 	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
 	"sluice/internal/mail/sessionid"
+	"sluice/internal/ui/backend"
 	"sluice/tracking"
 )
 
 // A patchyMail is a halfMail for the page of senders and for comparisons.
-type patchyMail struct{ Mail }
+type patchyMail struct{ web.Mail }
 
 func (m patchyMail) FindRecent(ctx context.Context, id string) (*tracking.Outcome, []tracking.Pod) {
 	o, _ := m.Mail.FindRecent(ctx, id)
@@ -49,7 +50,7 @@ func TestSilentPodIsNoEmptyAnswer(t *testing.T) {
 	}
 }
 
-type siteWithoutRecords struct{ Site }
+type siteWithoutRecords struct{ backend.Site }
 
 func (siteWithoutRecords) Incomplete() bool { return true }
 
@@ -79,7 +80,7 @@ func TestATokenThatCannotBeLookedUpIsOurFault(t *testing.T) {
 
 // A rebootedMail has mail only in its stores.
 type rebootedMail struct {
-	Mail
+	web.Mail
 	searches *int
 }
 
@@ -92,7 +93,7 @@ func (m rebootedMail) Search(ctx context.Context, q tracking.Query) (tracking.Re
 	return m.Mail.Search(ctx, q)
 }
 
-type durableSite struct{ Site }
+type durableSite struct{ backend.Site }
 
 func (durableSite) Durable() bool { return true }
 

@@ -14,11 +14,12 @@ import (
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/oidc/oidctest"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
 	"sluice/settings"
 )
 
 type siteWithIssuers struct {
-	Site
+	backend.Site
 	issuers *oidc.Issuers
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -90,7 +91,7 @@ func TestStoryOfOutgoingMail(t *testing.T) {
 }
 
 // relayingSite is a site with a relay route for one domain.
-type relayingSite struct{ Site }
+type relayingSite struct{ backend.Site }
 
 func (relayingSite) RelaysTo(domain string) bool { return domain == "abroad.test" }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -132,7 +133,7 @@ func (w *world) spreadMail(n int) {
 
 // A waitingMail has a pod that does not answer.
 type waitingMail struct {
-	Mail
+	web.Mail
 	w *world
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/emersion/go-message/mail"
 
-	"sluice/console/internal/web"
 	"sluice/internal/problem"
 	"sluice/policy"
 	"sluice/tracking"
@@ -45,7 +44,7 @@ type picturedSite struct {
 	w *world
 }
 
-func (s picturedSite) LatestProblems() []problem.Problem { return web.ListProblems(s.w.site.status) }
+func (s picturedSite) LatestProblems() []problem.Problem { return s.w.site.status.Problems }
 
 // TestPictures makes the pictures of the documentation anew, in the folder that SLUICE_PICTURES names.
 func TestPictures(t *testing.T) {

@@ -77,9 +77,9 @@ func TestLinkAllowsAndTakesBack(t *testing.T) {
 	if got := w.book.Of("ann@school.test", settings.Allow); len(got) != 1 || got[0].Name != "info@partner.test" || got[0].Who != "ann@school.test" {
 		t.Fatalf("always let through: %v\n%s", got, page)
 	}
-	i := slices.IndexFunc(w.site.tenants, func(t Tenant) bool { return t.Name == "school" })
+	i := slices.IndexFunc(w.site.tenants, func(t backend.Tenant) bool { return t.Name == "school" })
 	may := w.site.tenants[i].May
-	w.site.tenants[i].May = May{}
+	w.site.tenants[i].May = backend.May{}
 	if r := phone.undo(link, page); r.Code != http.StatusForbidden || len(w.book.Of("ann@school.test", settings.Allow)) != 1 {
 		t.Errorf("taken back by who may not change lists: %d", r.Code)
 	}
@@ -237,7 +237,7 @@ func TestImpossibleActionChangesNothing(t *testing.T) {
 	}
 	want(linkTo(backend.Allow, byRule), http.StatusConflict)
 	want(linkTo("delete", link), http.StatusNotFound)
-	w.site.tenants[slices.IndexFunc(w.site.tenants, func(t Tenant) bool { return t.Name == "school" })].May = May{Users: []string{"release"}}
+	w.site.tenants[slices.IndexFunc(w.site.tenants, func(t backend.Tenant) bool { return t.Name == "school" })].May = backend.May{Users: []string{"release"}}
 	for _, action := range heldmail.LinkActions[1:] {
 		want(linkTo(action, link), http.StatusForbidden)
 	}

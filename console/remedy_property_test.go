@@ -15,6 +15,7 @@ import (
 	"sluice/console/internal/mail"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/settings"
@@ -23,7 +24,7 @@ import (
 
 // A judgingSite has a real policy, made of a file and of the world's records.
 type judgingSite struct {
-	Site
+	backend.Site
 	w    *world
 	file policy.Settings
 	sent int

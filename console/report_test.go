@@ -39,11 +39,11 @@ func asFromPage(r *Report) {
 
 func TestReportFile(t *testing.T) {
 	w := newWorld(t)
-	var got *Report
+	var got *web.Report
 	var fault error
-	w.Report = func(_ context.Context, r Report) (Reported, error) {
+	w.Report = func(_ context.Context, r web.Report) (web.Reported, error) {
 		got = &r
-		return Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, fault
+		return web.Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, fault
 	}
 	const small = "Subject: x\r\n\r\nBuy now"
 	large := small + strings.Repeat("x", 2*web.MaxBody)
@@ -56,12 +56,12 @@ func TestReportFile(t *testing.T) {
 		fault   error
 		code    int
 		says    string
-		want    *Report
+		want    *web.Report
 	}{
-		{"a user", ann, large, []string{"as", "spam"}, nil, 200, "more doubtful", &Report{By: "ann@school.test"}},
-		{"a user's undo", ann, small, []string{"undo", "true"}, nil, 200, "Undone", &Report{By: "ann@school.test", Undo: true}},
-		{"an operator", ops, small, []string{"as", "ham"}, nil, 200, "Reported", &Report{Ham: true}},
-		{"an operator for a user", ops, small, []string{"as", "spam", "mailbox", " Ann@school.test"}, nil, 200, "Reported", &Report{By: "ann@school.test"}},
+		{"a user", ann, large, []string{"as", "spam"}, nil, 200, "more doubtful", &web.Report{By: "ann@school.test"}},
+		{"a user's undo", ann, small, []string{"undo", "true"}, nil, 200, "Undone", &web.Report{By: "ann@school.test", Undo: true}},
+		{"an operator", ops, small, []string{"as", "ham"}, nil, 200, "Reported", &web.Report{Ham: true}},
+		{"an operator for a user", ops, small, []string{"as", "spam", "mailbox", " Ann@school.test"}, nil, 200, "Reported", &web.Report{By: "ann@school.test"}},
 		{"an operator for a domain", ops, small, []string{"as", "spam", "mailbox", "school.test"}, nil, 400, "address of a mailbox", nil},
 		// Three names would be enough to have mail refused.
 		{"an admin for a user", it, small, []string{"as", "spam", "mailbox", "ann@school.test"}, nil, 403, "your own name", nil},
@@ -70,8 +70,8 @@ func TestReportFile(t *testing.T) {
 		{"a picture", ann, "\x89PNG\r\n", []string{"as", "spam"}, nil, 400, "not one message: it is a picture", nil},
 		{"an mbox", ann, strings.Repeat("From -\r\n"+small+"\r\n", 2), []string{"as", "spam"}, nil, 400, "it has several", nil},
 		{"too large", ann, small + strings.Repeat("x", web.MaxReported), []string{"as", "spam"}, nil, 413, "limit is 16 MiB", nil},
-		{"several messages", ops, small, []string{"as", "spam"}, ErrUnreadable, 400, "not one message", &Report{}},
-		{"no store", ops, small, []string{"as", "spam"}, errors.New("down"), 503, "Not saved", &Report{}},
+		{"several messages", ops, small, []string{"as", "spam"}, web.ErrUnreadable, 400, "not one message", &web.Report{}},
+		{"no store", ops, small, []string{"as", "spam"}, errors.New("down"), 503, "Not saved", &web.Report{}},
 	} {
 		got, fault = nil, c.fault
 		asFromPage(c.want)
@@ -98,11 +98,11 @@ func TestReportFromStory(t *testing.T) {
 	w.fill()
 	w.reset()
 	w.site.reports = nil // as with another program's Site
-	var got *Report
+	var got *web.Report
 	var fault error
-	w.Report = func(_ context.Context, r Report) (Reported, error) {
+	w.Report = func(_ context.Context, r web.Report) (web.Reported, error) {
 		got = &r
-		return Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, fault
+		return web.Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, fault
 	}
 	const by, path = "ann@school.test", "/mail/" + annsMail
 	ann, ops := w.as("user", by), w.as("operator", "")
@@ -117,15 +117,15 @@ func TestReportFromStory(t *testing.T) {
 		fault  error
 		code   int
 		says   string
-		want   *Report
+		want   *web.Report
 	}{
-		{"a user", ann, annsMail, []string{"as", "ham"}, nil, 200, `value="true">Undo`, &Report{ID: annsMail, Ham: true, By: by}},
-		{"her undo", ann, annsMail, []string{"as", "ham", "undo", "true"}, nil, 200, "Undone", &Report{ID: annsMail, Ham: true, Undo: true, By: by}},
-		{"an operator", ops, annsMail, []string{"as", "spam"}, nil, 200, "Reported", &Report{ID: annsMail}},
+		{"a user", ann, annsMail, []string{"as", "ham"}, nil, 200, `value="true">Undo`, &web.Report{ID: annsMail, Ham: true, By: by}},
+		{"her undo", ann, annsMail, []string{"as", "ham", "undo", "true"}, nil, 200, "Undone", &web.Report{ID: annsMail, Ham: true, Undo: true, By: by}},
+		{"an operator", ops, annsMail, []string{"as", "spam"}, nil, 200, "Reported", &web.Report{ID: annsMail}},
 		{"mail of others", ann, clinicsID, []string{"as", "spam"}, nil, 404, "nothing here", nil},
 		{"no opinion", ann, annsMail, []string{"as", "eggs"}, nil, 400, "spam or ham", nil},
-		{"too old", ann, annsMail, []string{"as", "spam"}, ErrTooOld, 410, "Report a file", &Report{ID: annsMail, By: by}},
-		{"a silent pod", ann, annsMail, []string{"as", "spam"}, ErrPodSilent, 503, "does not answer", &Report{ID: annsMail, By: by}},
+		{"too old", ann, annsMail, []string{"as", "spam"}, web.ErrTooOld, 410, "Report a file", &web.Report{ID: annsMail, By: by}},
+		{"a silent pod", ann, annsMail, []string{"as", "spam"}, web.ErrPodSilent, 503, "does not answer", &web.Report{ID: annsMail, By: by}},
 	} {
 		got, fault = nil, c.fault
 		asFromPage(c.want)

@@ -75,11 +75,11 @@ func (w *world) fillDay() (missed, wronged []string) {
 func (w *world) takeReports() func() string {
 	var mu sync.Mutex
 	var all []string
-	w.Report = func(_ context.Context, r Report) (Reported, error) {
+	w.Report = func(_ context.Context, r web.Report) (web.Reported, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		all = append(all, r.ID+" "+reports.DescribeOpinion(r))
-		return Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, nil
+		return web.Reported{Campaign: "20fd69a0d7a4b311", State: "score", Result: "counted"}, nil
 	}
 	return func() string {
 		mu.Lock()

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/internal/ui/backend"
 )
 
 // A question is a request by a program, made once about the school and once about the clinic.
@@ -183,7 +185,7 @@ func TestRightsEndAtOnce(t *testing.T) {
 	if r := it.send("GET", "/lists/school.test", ""); r.Code != http.StatusOK {
 		t.Fatalf("an admin: %d", r.Code)
 	}
-	i := slices.IndexFunc(w.site.tenants, func(t Tenant) bool { return t.Name == "school" })
+	i := slices.IndexFunc(w.site.tenants, func(t backend.Tenant) bool { return t.Name == "school" })
 	w.site.tenants[i].Admins = nil
 	if r := it.send("GET", "/lists/school.test", ""); r.Code != http.StatusNotFound {
 		t.Errorf("no admin any more: %d", r.Code)
@@ -193,7 +195,7 @@ func TestRightsEndAtOnce(t *testing.T) {
 func TestSettingsThatNobodyMayChange(t *testing.T) {
 	w := newWorld(t)
 	for i := range w.site.tenants {
-		w.site.tenants[i].May = May{}
+		w.site.tenants[i].May = backend.May{}
 	}
 	for _, r := range []struct{ who, path, body string }{
 		{"ann@school.test", "/lists/ann@school.test", `{"add":{"allow":["a.test"]}}`},

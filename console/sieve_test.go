@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/internal/web"
 	"sluice/internal/filter/reported"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/testkit/storetest"
@@ -85,7 +86,7 @@ func TestSearchOfReports(t *testing.T) {
 	wantTexts(t, text(admin.get("/reports")), []string{"vogt.test"}, "may be missing")
 }
 
-type silentMail struct{ Mail }
+type silentMail struct{ web.Mail }
 
 func (silentMail) Search(context.Context, tracking.Query) (tracking.Result, error) {
 	return tracking.Result{Pods: []tracking.Pod{{Name: "pod-1"}}}, nil

@@ -22,7 +22,7 @@ type signOutSite struct {
 }
 
 // An innerSite has its methods one level deeper, so that those beside it take their place.
-type innerSite struct{ Site }
+type innerSite struct{ backend.Site }
 
 func (s signOutSite) TenureOf(owner string) tenure.Tenure {
 	t := s.Site.TenureOf(owner)

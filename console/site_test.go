@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/problem"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
@@ -21,14 +22,14 @@ var noon = time.Date(2026, 12, 17, 14, 6, 30, 0, time.UTC)
 // A fakeSite is a configuration.
 type fakeSite struct {
 	world       *world
-	tenants     []Tenant
-	files       map[string]Values
+	tenants     []backend.Tenant
+	files       map[string]backend.Values
 	aliases     map[string]string
-	status      Status
+	status      backend.Status
 	durable     bool
 	tested      []string
 	stores      bool // the school has copies and a spool
-	changed     func(owner string) Values
+	changed     func(owner string) backend.Values
 	lesson      fakeLesson            // the last one
 	isProtected func() bool           // the console has ended shadow mode
 	shadow      []string              // its keys in the file
@@ -45,17 +46,17 @@ func newSite() *fakeSite {
 	if err != nil {
 		panic(err)
 	}
-	may := May{Users: []string{"release", "lists", "sensitivity", "digest"}, Admins: []string{"lists", "settings", "aliases", "people", "servers", "mailboxes"}}
+	may := backend.May{Users: []string{"release", "lists", "sensitivity", "digest"}, Admins: []string{"lists", "settings", "aliases", "people", "servers", "mailboxes"}}
 	mark := "[spam]"
 	return &fakeSite{
 		durable: true,
-		tenants: []Tenant{
+		tenants: []backend.Tenant{
 			{May: may},
 			{Name: "clinic", Domains: []string{"clinic.test"}, Admins: []string{"it@clinic.test"}, May: may, Zone: berlin},
 			{Name: "school", Title: "Northfield School", Domains: []string{"school.test"}, Admins: []string{"it@school.test"},
 				Helpdesk: []string{"help@school.test"}, May: may, Contact: "postmaster@school.test", Zone: berlin},
 		},
-		files: map[string]Values{
+		files: map[string]backend.Values{
 			"tenant:": {Thresholds: policy.Thresholds{Tag: points(6), Quarantine: points(10), Reject: points(15)}, SubjectMark: &mark,
 				Digest: &settings.Digests{At: []string{"08:00"}, Zone: "Europe/Berlin"}},
 			"school.test": {Allow: []string{"coach.test"}, Block: []string{"cheap-diplomas.test"},
@@ -63,22 +64,22 @@ func newSite() *fakeSite {
 			"tenant:school": {Servers: []string{"mx1.school.test:25", "mx2.school.test:25"}, Admins: []string{"it@school.test"}, Helpdesk: []string{"help@school.test"}},
 		},
 		aliases: map[string]string{"info@school.test": "ann@school.test"},
-		status: Status{
+		status: backend.Status{
 			LastHour: 4812,
-			Problems: []Problem{
+			Problems: []problem.Problem{
 				{What: "mx2.school.test:25 has not answered since 13:42", Remedy: "No mail is lost: it goes to the other servers of the route school, or waits with its senders. Start the server again, or remove it from the route."},
 				{What: "pod-2 does not answer the other pods", Remedy: "The other pods handle its mail. Its log may say why. Until it answers, messages that it handled may be missing under Mail."},
 				{What: "The certificate of listener mx ends on 2026-12-27", Remedy: "Renew it. The new files are loaded automatically.", Pod: "pod-1", Soon: true},
 			},
-			Pods: []Pod{
+			Pods: []backend.Pod{
 				{Name: "pod-1", Address: "10.0.3.11", OK: true, Since: noon.AddDate(0, 0, -12), PerMinute: 43},
 				{Name: "pod-2", Address: "10.0.3.12", OK: false, Since: time.Time{}, PerMinute: 0},
 				{Name: "pod-3", Address: "10.0.3.13", OK: true, Since: noon.Add(-4 * time.Hour), PerMinute: 37},
 			},
-			Servers: []Peer{{Name: "mx1.school.test:25", Detail: "route school", Value: "14", State: "Answers", OK: true}, {Name: "mx2.school.test:25", Detail: "route school", Value: "", State: "No answer", OK: false}},
-			Engines: []Peer{{Name: "clamav-1", Detail: "av1.example.test:3310", Value: "", State: "Answers", OK: true}},
-			Stores:  []Peer{{Name: "eu", Detail: "https://s3.example.test, mail", Value: "", State: "In use", OK: true}},
-			Layers: []Layer{
+			Servers: []backend.Peer{{Name: "mx1.school.test:25", Detail: "route school", Value: "14", State: "Answers", OK: true}, {Name: "mx2.school.test:25", Detail: "route school", Value: "", State: "No answer", OK: false}},
+			Engines: []backend.Peer{{Name: "clamav-1", Detail: "av1.example.test:3310", Value: "", State: "Answers", OK: true}},
+			Stores:  []backend.Peer{{Name: "eu", Detail: "https://s3.example.test, mail", Value: "", State: "In use", OK: true}},
+			Layers: []backend.Layer{
 				{Name: "lists", Title: "DNS lists", On: false, How: "Known sources of spam are not recognised. Choose lists whose terms of use you meet.",
 					Setting: "dns_lists: [{preset: spamhaus-zen}, {preset: spamhaus-dbl}]", Page: "docs/checks.md#dns-lists", State: ""},
 				{Name: "greylisting", Title: "Greylisting", On: true, How: "Doubtful mail of new senders is accepted at once.", Setting: "greylist: doubt", Page: "docs/checks.md#greylisting", State: ""},
@@ -87,17 +88,17 @@ func newSite() *fakeSite {
 	}
 }
 
-func (s *fakeSite) Tenants() []Tenant { return s.tenants }
+func (s *fakeSite) Tenants() []backend.Tenant { return s.tenants }
 
 func (s *fakeSite) TenantOf(domain string) (string, bool) {
-	i := slices.IndexFunc(s.tenants, func(t Tenant) bool { return slices.Contains(t.Domains, domain) })
+	i := slices.IndexFunc(s.tenants, func(t backend.Tenant) bool { return slices.Contains(t.Domains, domain) })
 	if i < 0 {
 		return "", false
 	}
 	return s.tenants[i].Name, true
 }
 
-func (s *fakeSite) File(owner string) Values { return s.files[owner] }
+func (s *fakeSite) File(owner string) backend.Values { return s.files[owner] }
 
 // Digest returns what the mailbox has changed, or else the installation's setting.
 func (s *fakeSite) Digest(owner string) settings.Digests {
@@ -129,8 +130,8 @@ func (s *fakeSite) Addresses(mailbox string) []string {
 	return all
 }
 
-func (s *fakeSite) Commanded() []Commanded {
-	return []Commanded{{List: "block", Entry: "198.51.100.0/24", Until: noon.Add(time.Hour)}}
+func (s *fakeSite) Commanded() []backend.Commanded {
+	return []backend.Commanded{{List: "block", Entry: "198.51.100.0/24", Until: noon.Add(time.Hour)}}
 }
 
 func (s *fakeSite) Rule(name string) string {
@@ -160,8 +161,8 @@ func (s *fakeSite) Test(_ context.Context, _, server string, inside bool) error 
 
 func (s *fakeSite) ReleaseWord(tenant string) string { return "w0rd-" + tenant }
 
-func (s *fakeSite) Status(context.Context) Status { return s.status }
-func (s *fakeSite) Durable() bool                 { return s.durable }
+func (s *fakeSite) Status(context.Context) backend.Status { return s.status }
+func (s *fakeSite) Durable() bool                         { return s.durable }
 
 // A testBook is a real one that can fail.
 type testBook struct {

@@ -92,9 +92,9 @@ func (*fakeSite) BeginLesson(lesson.Options) (lesson.Lesson, error) {
 	return nil, errors.ErrUnsupported
 }
 
-func (*fakeSite) HasWaitingMail(context.Context, string, string) (bool, error) { return false, nil }
-func (*fakeSite) CheckRecords(context.Context, string, string) []DNSRecord     { return nil }
-func (*fakeSite) TestNew(context.Context, string, string, bool) error          { return errors.ErrUnsupported }
+func (*fakeSite) HasWaitingMail(context.Context, string, string) (bool, error)     { return false, nil }
+func (*fakeSite) CheckRecords(context.Context, string, string) []backend.DNSRecord { return nil }
+func (*fakeSite) TestNew(context.Context, string, string, bool) error              { return errors.ErrUnsupported }
 
 func (*fakeSite) LookUpTXT(context.Context, string) ([]string, error) {
 	return nil, errors.ErrUnsupported
@@ -118,13 +118,15 @@ func (s *fakeSite) ListHolders(name string) []tenure.Holder {
 	return []tenure.Holder{{Spans: tenure.Whole(name).Spans, Name: present.Name, IsLast: true}}
 }
 
-func (s *fakeSite) TenantsAfter(name string) iter.Seq[Tenant] {
-	all := slices.DeleteFunc(slices.Clone(s.world.Site.Tenants()), func(t Tenant) bool { return t.Name <= name })
-	slices.SortFunc(all, func(a, b Tenant) int { return strings.Compare(a.Name, b.Name) })
+func (s *fakeSite) TenantsAfter(name string) iter.Seq[backend.Tenant] {
+	all := slices.DeleteFunc(slices.Clone(s.world.Site.Tenants()), func(t backend.Tenant) bool { return t.Name <= name })
+	slices.SortFunc(all, func(a, b backend.Tenant) int { return strings.Compare(a.Name, b.Name) })
 	return slices.Values(all)
 }
 
-func (s *fakeSite) EachTenant(yield func(Tenant) bool) { slices.Values(s.world.Site.Tenants())(yield) }
+func (s *fakeSite) EachTenant(yield func(backend.Tenant) bool) {
+	slices.Values(s.world.Site.Tenants())(yield)
+}
 
 func (s *fakeSite) CountTenants() (all, implied int) {
 	tenants := s.world.Site.Tenants()
@@ -139,7 +141,7 @@ func (s *fakeSite) CountTenants() (all, implied int) {
 
 func (*fakeSite) Refresh() {}
 
-func (s *fakeSite) InForce(owner string) (v Values) {
+func (s *fakeSite) InForce(owner string) (v backend.Values) {
 	tenant, _ := s.world.Site.TenantOf(policy.DomainOf(owner))
 	for _, level := range policy.Levels(owner, tenant) {
 		v = v.Under(s.world.At(level))
@@ -148,12 +150,12 @@ func (s *fakeSite) InForce(owner string) (v Values) {
 	return v
 }
 
-func (s *fakeSite) Tenant(name string) (Tenant, bool) {
+func (s *fakeSite) Tenant(name string) (backend.Tenant, bool) {
 	all := s.world.Site.Tenants()
-	if i := slices.IndexFunc(all, func(t Tenant) bool { return t.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(all, func(t backend.Tenant) bool { return t.Name == name }); i >= 0 {
 		return all[i], true
 	}
-	return Tenant{}, false
+	return backend.Tenant{}, false
 }
 
 func (s *fakeSite) TenantsNaming(string) (names []string) {
@@ -171,7 +173,7 @@ func (s *fakeSite) AliasesThrough(address string) []string {
 func (s *fakeSite) FileMailbox(address string) string { return s.world.Site.Mailbox(address) }
 
 func (s *fakeSite) InFile(name string) bool {
-	return slices.ContainsFunc(s.tenants, func(t Tenant) bool { return t.Name == name })
+	return slices.ContainsFunc(s.tenants, func(t backend.Tenant) bool { return t.Name == name })
 }
 
 func (s *fakeSite) FileNames(domain string) bool {

@@ -6,22 +6,23 @@ import (
 	"testing"
 
 	"sluice/internal/problem"
+	"sluice/internal/ui/backend"
 )
 
 func TestStatusOfAProviderStaysShort(t *testing.T) {
 	w := newWorld(t)
 	s := &w.site.status
-	s.Servers, s.Problems = nil, []Problem{
+	s.Servers, s.Problems = nil, []problem.Problem{
 		{What: "The resolver is down", Code: problem.ResolverDown, Severity: problem.Critical},
 		{What: "A list is <b>off</b>", Code: problem.DNSListOff, Severity: problem.Warning, Cause: "resolver_down "},
 	}
 	for i := range 300 {
-		s.Servers = append(s.Servers, Peer{Name: fmt.Sprintf("mx%d.test:25", i), State: "Answers", OK: i < 290})
+		s.Servers = append(s.Servers, backend.Peer{Name: fmt.Sprintf("mx%d.test:25", i), State: "Answers", OK: i < 290})
 		if i >= 290 {
-			s.Problems = append(s.Problems, Problem{What: fmt.Sprintf("mx%d.test:25 is down", i), Code: problem.ServerDown, Severity: problem.Warning, Soon: true})
+			s.Problems = append(s.Problems, problem.Problem{What: fmt.Sprintf("mx%d.test:25 is down", i), Code: problem.ServerDown, Severity: problem.Warning, Soon: true})
 		}
 	}
-	s.Problems = append(s.Problems, Problem{What: "Shadow mode is on", Code: problem.ShadowMode, Severity: problem.Advice, Soon: true})
+	s.Problems = append(s.Problems, problem.Problem{What: "Shadow mode is on", Code: problem.ShadowMode, Severity: problem.Advice, Soon: true})
 	page := text(w.as("operator", "").get("/status"))
 	for words, want := range map[string]bool{
 		"11 problems need attention": true, "<li>A list is &lt;b&gt;off": true, "6 more": true,

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -20,18 +21,18 @@ type fakeSuspensions struct {
 	err     error
 }
 
-func (f *fakeSuspensions) List() []Suspension {
-	return slices.DeleteFunc([]Suspension{
+func (f *fakeSuspensions) List() []backend.Suspension {
+	return slices.DeleteFunc([]backend.Suspension{
 		{Address: ann, Tenant: "school", Since: noon.Add(-time.Hour), Reason: "unknown", Count: 24, Of: 40},
 		{Address: "dr@clinic.test", Tenant: "clinic", Since: noon.Add(-26 * time.Hour), Reason: "refused", Count: 5},
 		{Address: `"<b>"` + strings.Repeat("long", 14) + "@school.test", Tenant: "school", Since: noon.Add(-50 * time.Hour), Reason: "refused", Count: 5, Watched: true},
-	}, func(s Suspension) bool { return f.forgets && slices.Contains(f.resumed, s.Address) })
+	}, func(s backend.Suspension) bool { return f.forgets && slices.Contains(f.resumed, s.Address) })
 }
 
 func (f *fakeSuspensions) Renew(context.Context) error      { return f.err }
 func (f *fakeSuspensions) SenderOf(m policy.Mailbox) string { return string(m.AppendAddress(nil)) }
 
-func (f *fakeSuspensions) Resume(_ context.Context, s Suspension) error {
+func (f *fakeSuspensions) Resume(_ context.Context, s backend.Suspension) error {
 	f.resumed = append(f.resumed, s.Address)
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"sluice/console/internal/mail"
+	"sluice/console/internal/web"
 	"sluice/internal/testkit/smtptest"
 	"sluice/internal/vault"
 	"sluice/policy"
@@ -135,7 +136,7 @@ func testTableSaysWhatItLeavesOut(t *testing.T) {
 
 // laggingMail takes a minute for a short page.
 type laggingMail struct {
-	Mail
+	web.Mail
 	w *world
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 )
 
@@ -116,7 +117,7 @@ func TestTenantNarrowsEachList(t *testing.T) {
 
 func TestUnknownTenantHasNoRowsAtASiteWithoutTenants(t *testing.T) {
 	w := newWorld(t)
-	w.site.tenants = []Tenant{{Domains: []string{"clinic.test", "school.test"}}}
+	w.site.tenants = []backend.Tenant{{Domains: []string{"clinic.test", "school.test"}}}
 	w.fill()
 	w.reset()
 	ops := w.as("operator", "")

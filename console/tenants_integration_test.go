@@ -9,6 +9,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"sluice/internal/problem"
+	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 	"sluice/policy"
 )
@@ -23,7 +24,7 @@ func (lastingShop) DomainsOf(string) []string { return []string{"shop.test"} }
 func TestTenantPagesInChromium(t *testing.T) {
 	w := newWorld(t)
 	p := w.provide()
-	w.site.tenants = append(w.site.tenants, Tenant{Name: "shop", Domains: []string{"shop.test"}, Admins: []string{"it@shop.test"}, May: w.site.tenants[0].May})
+	w.site.tenants = append(w.site.tenants, backend.Tenant{Name: "shop", Domains: []string{"shop.test"}, Admins: []string{"it@shop.test"}, May: w.site.tenants[0].May})
 	w.setSite(lastingShop{p})
 	w.lookAt(t, []screen{
 		{"tenants", "operator", "", "/tenants", ""},

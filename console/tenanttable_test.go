@@ -12,6 +12,7 @@ import (
 	"sluice/internal/problem"
 	"sluice/internal/stats"
 	"sluice/internal/tenant/mxwatch"
+	"sluice/internal/ui/backend"
 )
 
 // An ailingSite has tenants with problems.
@@ -35,10 +36,10 @@ func (w *world) ail() *ailingSite {
 		"shop100": {{Code: problem.ServerDown, Severity: problem.Warning, What: "One of your mail servers cannot be reached", Tenant: "shop100"}},
 		"shop200": {{Code: problem.DirectoryFailing, Severity: problem.Warning, What: "Your directory is not followed", Tenant: "shop200"}},
 	}}
-	w.site.tenants = append(w.site.tenants, Tenant{Name: oddTenant})
+	w.site.tenants = append(w.site.tenants, backend.Tenant{Name: oddTenant})
 	for i := range 300 {
 		name := fmt.Sprintf("shop%03d", i)
-		w.site.tenants = append(w.site.tenants, Tenant{Name: name, Domains: []string{name + ".test"}})
+		w.site.tenants = append(w.site.tenants, backend.Tenant{Name: name, Domains: []string{name + ".test"}})
 	}
 	s.names = w.site.TenantNames()
 	w.setSite(s)
@@ -148,7 +149,7 @@ func TestOrderOfTenantsIsKeptButNotWhoTheyAre(t *testing.T) {
 	want("later", "shop250", 303)
 	ops.want(200, "GET /tenants?q=shop000", `"mail":1,`)
 
-	w.site.tenants[slices.IndexFunc(w.site.tenants, func(t Tenant) bool { return t.Name == "shop250" })].Name = "store"
+	w.site.tenants[slices.IndexFunc(w.site.tenants, func(t backend.Tenant) bool { return t.Name == "shop250" })].Name = "store"
 	s.names, s.problems["store"] = w.site.TenantNames(), s.problems["shop250"]
 	want("right after a rename", "store", 303)
 }

@@ -13,6 +13,7 @@ import (
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/oidc/oidctest"
 	"sluice/internal/testkit/proxytest"
+	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 	"sluice/settings"
 	"sluice/stream/wire"
@@ -33,7 +34,7 @@ func (w *world) followTrail() *trailReader {
 }
 
 type fixedTrail struct {
-	Site
+	backend.Site
 	trail *audit.Trail
 }
 

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"sluice/internal/ui/backend"
 )
 
 // An unreachableSite has no mail server that answers.
-type unreachableSite struct{ Site }
+type unreachableSite struct{ backend.Site }
 
 func (unreachableSite) Takes(context.Context, string, bool) (bool, error) {
 	return false, errors.New("route school: 451 4.4.1")

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -70,7 +70,7 @@ func (g *together) followDirectory() {
 	g.api(0, "PATCH /settings/tenant:", `{"recipients": null, "ldap": null}`, nil)
 	g.api(0, "PUT /mailboxes/tenant:", `{"mailboxes": []}`, nil)
 	g.await("a page without the directory", func() bool {
-		return !slices.ContainsFunc(g.status(0).Problems, func(p console.Problem) bool { return strings.Contains(p.What, "directory") })
+		return !slices.ContainsFunc(g.status(0).Problems, func(p problem.Problem) bool { return strings.Contains(p.What, "directory") })
 	})
 }
 

@@ -13,9 +13,9 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/daemon"
-	"sluice/console"
 	"sluice/internal/filter/learning"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
 )
 
 // writeLesson returns a message whose words are typical of its kind, in an order of its own.
@@ -49,7 +49,7 @@ func (g *together) learnFromReports() {
 	reloadAll("")
 	defer reloadAll("")
 	defer reloadAll("learned: {online: false}\n")
-	describe := func(pod int) (l console.Layer) {
+	describe := func(pod int) (l backend.Layer) {
 		for _, l = range g.status(pod).Layers {
 			if l.Name == "learning" {
 				break
@@ -118,7 +118,7 @@ func (g *together) learnFromFolders() {
 		for _, pod := range pods {
 			g.await(fmt.Sprint("a model and a known sender: ", want), func() bool {
 				_, out := g.command(pod, "", "explain", "filed2.test")
-				counts := slices.ContainsFunc(g.status(pod).Layers, func(l console.Layer) bool { return strings.Contains(l.State, "Learning is active.") })
+				counts := slices.ContainsFunc(g.status(pod).Layers, func(l backend.Layer) bool { return strings.Contains(l.State, "Learning is active.") })
 				return counts == want && strings.Contains(out, "known sender:") == want
 			})
 		}

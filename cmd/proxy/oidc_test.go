@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/tenant/oidc"
 	"sluice/internal/tenant/oidc/oidctest"
 	"sluice/internal/testkit/proxytest"
@@ -58,7 +58,7 @@ func (g *together) signOnByIssuer() {
 	g.api(0, "PATCH /settings/tenant:", `{"oidc": `+source.Text()+"}", nil)
 	g.await("the way in on the status page", func() bool {
 		signOn()
-		return slices.ContainsFunc(g.status(2).Problems, func(p console.Problem) bool { return strings.Contains(p.Remedy, `"sluice console" on the host`) })
+		return slices.ContainsFunc(g.status(2).Problems, func(p problem.Problem) bool { return strings.Contains(p.Remedy, `"sluice console" on the host`) })
 	})
 	source.ClientSecret = oidctest.ClientSecret
 	g.api(0, "PATCH /settings/tenant:", `{"oidc": `+source.Text()+"}", nil)

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"text/tabwriter"
 
-	"sluice/console"
+	"sluice/internal/ui/backend"
 	"sluice/stream/wire"
 )
 
@@ -22,7 +22,7 @@ type outgoingListCommand struct {
 }
 
 func (c *outgoingListCommand) Run(a *app) error {
-	var page struct{ Suspensions []console.Suspension }
+	var page struct{ Suspensions []backend.Suspension }
 	return c.query(a, consoleAPI+"/suspensions", nil, c.JSON, &page, func(out *tabwriter.Writer) {
 		if len(page.Suspensions) == 0 {
 			fmt.Fprintln(out, "Nobody is suspended.")
@@ -41,7 +41,7 @@ type outgoingResumeCommand struct {
 }
 
 func (c *outgoingResumeCommand) Run(a *app) error {
-	var ended console.Suspension
+	var ended backend.Suspension
 	if _, err := c.api(a, http.MethodDelete, "/suspensions/"+url.PathEscape(c.Address), nil, nil, &ended); err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -101,7 +101,7 @@ func TestRedisWithTLS(t *testing.T) {
 func (g *together) awaitNoRedisProblem(pod int) {
 	g.t.Helper()
 	g.await("a page without Redis", func() bool {
-		return !slices.ContainsFunc(g.status(pod).Problems, func(p console.Problem) bool { return strings.Contains(p.What, "Redis") })
+		return !slices.ContainsFunc(g.status(pod).Problems, func(p problem.Problem) bool { return strings.Contains(p.What, "Redis") })
 	})
 }
 
@@ -112,7 +112,7 @@ func TestPodsOnFarRedisCluster(t *testing.T) {
 	t.Parallel()
 	redis := smtptest.StartRedisWith(t, smtptest.RedisSetup{Shards: 3, Replicas: true, RoundTrip: 30 * time.Millisecond})
 	g := startManyTogether(t, 5, redis, togetherSettings)
-	if slices.ContainsFunc(g.status(0).Problems, func(p console.Problem) bool { return strings.Contains(p.What, "same configuration") }) {
+	if slices.ContainsFunc(g.status(0).Problems, func(p problem.Problem) bool { return strings.Contains(p.What, "same configuration") }) {
 		t.Error("pods that differ only in their addresses are said to differ")
 	}
 	g.changeEverywhere("before")

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/console"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
 )
 
 // TestFolderStoreFails gives the program a small disk of its own, fills it, and makes it read-only.
@@ -93,7 +93,7 @@ func TestFolderStoreFails(t *testing.T) {
 	if !strings.Contains(lists, "before.test") || !strings.Contains(lists, "after.test") || strings.Contains(lists, "unsaved.test") {
 		t.Errorf("after kill -9 the lists are %s", lists)
 	}
-	var status console.Status
+	var status backend.Status
 	if _, text := askAdmin(t, pod.admin, "GET", "/-/api/v1/status", ""); json.Unmarshal([]byte(text), &status) != nil || len(status.Stores) != 1 || !status.Stores[0].OK || status.Restart != "" {
 		t.Errorf("after kill -9 the status is %s", text)
 	}

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -88,7 +88,7 @@ func TestPodsWhileRedisFails(t *testing.T) {
 	g.redis.Start()
 	g.awaitReply("5", 1, "a@meanwhile.test", "b@y.test", "blocked")
 	g.await("a page without Redis", func() bool {
-		return !slices.ContainsFunc(g.status(0).Problems, func(p console.Problem) bool { return strings.Contains(p.What, "Redis") })
+		return !slices.ContainsFunc(g.status(0).Problems, func(p problem.Problem) bool { return strings.Contains(p.What, "Redis") })
 	})
 	stopPods(g.pods)
 }

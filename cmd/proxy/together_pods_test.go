@@ -13,8 +13,9 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/daemon"
-	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
 )
 
 // together is three running programs in front of one server, for the rows of TestPodsTogether.
@@ -187,7 +188,7 @@ func (g *together) callAPI(pod int, request, body string) (*http.Response, []byt
 	return answer, text, nil
 }
 
-func (g *together) status(pod int) (s console.Status) {
+func (g *together) status(pod int) (s backend.Status) {
 	g.t.Helper()
 	g.api(pod, "GET /status", "", &s)
 	return s
@@ -197,7 +198,7 @@ func (g *together) status(pod int) (s console.Status) {
 func (g *together) awaitProblem(pod int, words string) {
 	g.t.Helper()
 	g.await("problem: "+words, func() bool {
-		return slices.ContainsFunc(g.status(pod).Problems, func(p console.Problem) bool { return strings.Contains(p.What+p.Remedy, words) })
+		return slices.ContainsFunc(g.status(pod).Problems, func(p problem.Problem) bool { return strings.Contains(p.What+p.Remedy, words) })
 	})
 }
 

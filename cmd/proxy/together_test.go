@@ -12,8 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/console"
+	"sluice/internal/problem"
 	"sluice/internal/testkit/smtptest"
+	"sluice/internal/ui/backend"
 )
 
 type togetherRow struct {
@@ -102,7 +103,7 @@ func (g *together) showStatus() {
 	for pod := range g.pods {
 		g.await("three pods that answer", func() bool {
 			pods := g.status(pod).Pods
-			return len(pods) == 3 && !slices.ContainsFunc(pods, func(p console.Pod) bool { return !p.OK })
+			return len(pods) == 3 && !slices.ContainsFunc(pods, func(p backend.Pod) bool { return !p.OK })
 		})
 		g.await("a status without a fault", func() bool {
 			_, out := g.command(pod, "", "status")
@@ -319,7 +320,7 @@ func (g *together) killPod() {
 	g.start(2)
 	g.awaitAll()
 	g.await("a page that misses no pod", func() bool {
-		return !slices.ContainsFunc(g.status(0).Problems, func(p console.Problem) bool { return strings.HasPrefix(p.What, "Only ") })
+		return !slices.ContainsFunc(g.status(0).Problems, func(p problem.Problem) bool { return strings.HasPrefix(p.What, "Only ") })
 	})
 }
 

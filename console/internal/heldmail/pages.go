@@ -5,6 +5,7 @@ import (
 
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 	"sluice/quarantine"
 )
 
@@ -16,7 +17,7 @@ type Pages struct {
 	sessions *web.Sessions
 	turns    *web.Turns
 	log      *web.Log
-	backend  web.Site
+	backend  backend.Site
 	Book     web.Records
 	history  web.Mail
 	desk     func() *quarantine.Desk

@@ -6,6 +6,7 @@ import (
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 )
 
@@ -15,7 +16,7 @@ type Pages struct {
 	rights  *web.Rights
 	gate    *web.Gate
 	log     *web.Log
-	backend web.Site
+	backend backend.Site
 	Book    web.Records
 	Mail    web.Mail
 	reports *reports.Pages

@@ -4,6 +4,7 @@ import (
 	"embed"
 
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 )
 
 // Pages serves counts.
@@ -11,7 +12,7 @@ type Pages struct {
 	setup   *web.Setup
 	rights  *web.Rights
 	gate    *web.Gate
-	backend web.Site
+	backend backend.Site
 	Book    web.Records
 	Mail    web.Mail
 }

@@ -5,6 +5,7 @@ import (
 	"embed"
 
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 )
 
 // Pages serves reports and learning.
@@ -14,8 +15,8 @@ type Pages struct {
 	gate    *web.Gate
 	turns   *web.Turns
 	log     *web.Log
-	Site    web.Site
-	backend web.Site
+	Site    backend.Site
+	backend backend.Site
 	kinds   web.Records
 	report  web.Reporter
 

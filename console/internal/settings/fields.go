@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -52,7 +53,7 @@ func makeMenu(pairs ...string) (all []web.MenuItem) {
 
 // A layer is what either the configuration file or people have set for one owner.
 type layer struct {
-	web.Values
+	backend.Values
 	owner        string
 	source, name string            // field.Source and field.From
 	isHere       bool              // people have set it for the owner of the page

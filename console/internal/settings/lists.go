@@ -12,6 +12,7 @@ import (
 	"sluice/internal/filter/reported"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -199,7 +200,7 @@ func (c *Pages) listBlocksBelow(p *web.Person, owner, search string) (all []entr
 	if !isTenant {
 		return nil
 	}
-	tenants := slices.Values([]web.Tenant{c.setup.Tenant(name)})
+	tenants := slices.Values([]backend.Tenant{c.setup.Tenant(name)})
 	if owner == policy.Everybody {
 		tenants = c.backend.EachTenant
 	}

@@ -6,6 +6,7 @@ import (
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 )
 
 // Pages serves lists, settings, rules and changes.
@@ -15,7 +16,7 @@ type Pages struct {
 	gate     *web.Gate
 	sessions *web.Sessions
 	log      *web.Log
-	backend  web.Site
+	backend  backend.Site
 	Book     web.Records
 	Mail     web.Mail
 	reports  *reports.Pages

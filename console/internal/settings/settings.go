@@ -28,9 +28,9 @@ import (
 
 // A SettingsPage has an owner's settings.
 type SettingsPage struct {
-	Now  web.Values `json:"now"`  // in force, with those of the levels above
-	File web.Values `json:"file"` // from the configuration file, at this level
-	Set  web.Values `json:"set"`  // changed by people, at this level
+	Now  backend.Values `json:"now"`  // in force, with those of the levels above
+	File backend.Values `json:"file"` // from the configuration file, at this level
+	Set  backend.Values `json:"set"`  // changed by people, at this level
 	// Advanced has what else people have set at this level: see providedValues.
 	Advanced map[string]any `json:"advanced,omitempty"`
 	// LLM is for a tenant's admins, if there is a language model.
@@ -240,7 +240,7 @@ func (c *Pages) withThresholds(owner string, t policy.Thresholds) (all policy.Th
 	if levels := c.setup.Levels(owner); len(levels) > 1 {
 		all = c.setup.Resolver.InForce(levels[len(levels)-2]).Thresholds
 	}
-	return web.Overlay(web.Overlay(all, c.backend.File(owner).Thresholds), t)
+	return backend.Overlay(backend.Overlay(all, c.backend.File(owner).Thresholds), t)
 }
 
 // inOrder checks that no threshold is below that of a milder action. 0 means never.

@@ -9,6 +9,7 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/group"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -42,7 +43,7 @@ type strictness struct {
 
 // under returns s with the values that a more specific level has.
 func (s strictness) under(t policy.Thresholds, sensitivity string) strictness {
-	return strictness{web.Overlay(s.Thresholds, t), cmp.Or(sensitivity, s.Sensitivity)}
+	return strictness{backend.Overlay(s.Thresholds, t), cmp.Or(sensitivity, s.Sensitivity)}
 }
 
 func (c *Pages) findStrictness(owner string) strictness {

@@ -5,6 +5,7 @@ import (
 	"embed"
 
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 )
 
 // Pages serves signing in and out.
@@ -14,7 +15,7 @@ type Pages struct {
 	gate     *web.Gate
 	sessions *web.Sessions
 	log      *web.Log
-	backend  web.Site
+	backend  backend.Site
 	deliver  func(ctx context.Context, to string, message []byte) bool
 
 	links *links

@@ -116,7 +116,7 @@ func (c *Pages) answerChecklist(q *web.Call, saved *web.Note, err error) (any, e
 	return &statusPage{status, l}, err
 }
 
-func (c *Pages) makeChecklist(q *web.Call, status web.Status) *Checklist {
+func (c *Pages) makeChecklist(q *web.Call, status backend.Status) *Checklist {
 	now, marks := c.backend.Installation(), c.readMarks()
 	domains, more := c.listTestedDomains()
 	found := c.probes.read(c, domains, q.Method != http.MethodGet)
@@ -194,7 +194,7 @@ func (c *Pages) chooseMailbox(p *web.Person, domains []string) string {
 	return "postmaster@" + domains[0]
 }
 
-func findMissingScanners(layers []web.Layer) (all []backend.Check) {
+func findMissingScanners(layers []backend.Layer) (all []backend.Check) {
 	for _, l := range layers {
 		switch {
 		case l.On:
@@ -235,7 +235,7 @@ func describeBackup(configFile string) backend.Check {
 }
 
 // listUnrouted returns a line for each kind of mail that waits for want of a route.
-func listUnrouted(status web.Status, now backend.Installation) (all []backend.Check) {
+func listUnrouted(status backend.Status, now backend.Installation) (all []backend.Check) {
 	for _, p := range status.Problems {
 		isUnrouted := p.Code == problem.MailUnrouted || p.Code == problem.RouteLost
 		if isUnrouted && slices.Contains(now.ShadowInForce, "shadow") { // afterwards, a stranger's MX record must not undo the step
@@ -357,7 +357,7 @@ func (c *Pages) switchProtection(q *web.Call) (any, error) {
 
 // A statusPage is the page Status.
 type statusPage struct {
-	web.Status
+	backend.Status
 	Checklist *Checklist // nil: it is not shown
 }
 

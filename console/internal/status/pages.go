@@ -4,6 +4,7 @@ import (
 	"embed"
 
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 )
 
 // Pages serves the state of the installation.
@@ -12,10 +13,10 @@ type Pages struct {
 	rights      *web.Rights
 	gate        *web.Gate
 	log         *web.Log
-	backend     web.Site
+	backend     backend.Site
 	Book        web.Records
 	Mail        web.Mail
-	suspensions func() web.Suspensions
+	suspensions func() backend.Suspensions
 
 	probes *probes
 }
@@ -25,7 +26,7 @@ func New(from *web.Core) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, log: from.Log,
 		backend: from.Config.Site, Book: from.Config.Book, Mail: from.Config.Mail,
-		suspensions: func() web.Suspensions { return from.Config.Suspensions },
+		suspensions: func() backend.Suspensions { return from.Config.Suspensions },
 		probes:      new(probes),
 	}
 }

@@ -5,13 +5,14 @@ import (
 	"slices"
 
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
 
 // A suspensionPage has the suspensions that a visitor may end.
 type suspensionPage struct {
-	Suspensions []web.Suspension `json:"suspensions"`
+	Suspensions []backend.Suspension `json:"suspensions"`
 
 	Saved   *web.Note `json:"-"`
 	Tenants bool      `json:"-"` // the visitor has several
@@ -32,16 +33,16 @@ var (
 )
 
 // suspensionsOf returns the suspensions of the tenants whose admin p is.
-func (c *Pages) suspensionsOf(p *web.Person) []web.Suspension {
-	all := []web.Suspension{}
+func (c *Pages) suspensionsOf(p *web.Person) []backend.Suspension {
+	all := []backend.Suspension{}
 	if c.suspensions() != nil && p.Highest() >= web.Admin {
 		all = append(all, c.suspensions().List()...)
 	}
-	return slices.DeleteFunc(all, func(s web.Suspension) bool { return !c.rights.MayResume(p, c.ownerOfSuspension(s)) })
+	return slices.DeleteFunc(all, func(s backend.Suspension) bool { return !c.rights.MayResume(p, c.ownerOfSuspension(s)) })
 }
 
 // ownerOfSuspension returns the tenant as an owner. That of a tenant who is gone is for operators.
-func (c *Pages) ownerOfSuspension(s web.Suspension) string {
+func (c *Pages) ownerOfSuspension(s backend.Suspension) string {
 	if _, known := c.setup.Resolver.Tenant(s.Tenant); !known {
 		return policy.Everybody
 	}
@@ -62,7 +63,7 @@ func (c *Pages) listSuspensions(q *web.Call) (any, error) {
 
 func (c *Pages) newSuspensionPage(q *web.Call) *suspensionPage {
 	tenant, narrowed := c.rights.TenantInScope(q)
-	all := slices.DeleteFunc(c.suspensionsOf(q.Who), func(s web.Suspension) bool { return narrowed && s.Tenant != tenant })
+	all := slices.DeleteFunc(c.suspensionsOf(q.Who), func(s backend.Suspension) bool { return narrowed && s.Tenant != tenant })
 	return &suspensionPage{Suspensions: all, Tenants: q.Who.SeesAll() || len(q.Who.Tenants) > 1}
 }
 
@@ -82,7 +83,7 @@ func (c *Pages) resumeSender(q *web.Call) (any, error) {
 		return nil, errSuspensionsUnread
 	}
 	sender, all := c.suspensions().SenderOf(m), c.suspensionsOf(q.Who)
-	i := slices.IndexFunc(all, func(s web.Suspension) bool { return s.Address == sender })
+	i := slices.IndexFunc(all, func(s backend.Suspension) bool { return s.Address == sender })
 	if i < 0 {
 		return nil, errNotSuspended
 	}

@@ -8,6 +8,7 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/problem"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/manual"
 )
 
@@ -21,33 +22,31 @@ const (
 // A peerTable is one table of servers, those that fail first.
 type peerTable struct {
 	Name, Measure string
-	All           []web.Peer
+	All           []backend.Peer
 	More, Failing int // of those that are left out
 }
 
 // stateWords has the page's words for some states. The API keeps the released ones, which older pods send too.
 var stateWords = strings.NewReplacer("Answers", "Reachable", "In use; it was empty at the start", "In use")
 
-func (peerTable) NameState(p web.Peer) string { return stateWords.Replace(p.State) }
+func (peerTable) NameState(p backend.Peer) string { return stateWords.Replace(p.State) }
 
-func (v *view) Peers(name, measure string, all []web.Peer) peerTable {
-	failing := slices.DeleteFunc(slices.Clone(all), func(p web.Peer) bool { return p.OK })
-	sorted := append(failing, slices.DeleteFunc(slices.Clone(all), func(p web.Peer) bool { return !p.OK })...)
+func (v *view) Peers(name, measure string, all []backend.Peer) peerTable {
+	failing := slices.DeleteFunc(slices.Clone(all), func(p backend.Peer) bool { return p.OK })
+	sorted := append(failing, slices.DeleteFunc(slices.Clone(all), func(p backend.Peer) bool { return !p.OK })...)
 	return peerTable{name, measure, sorted[:min(len(all), shownPeers)], max(len(all)-shownPeers, 0), max(len(failing)-shownPeers, 0)}
 }
 
 // A cause is a problem with its consequences.
 type cause struct {
-	web.Problem
+	problem.Problem
 	When         string // it began; "" if that is unknown, or the headline or its text says it
-	Consequences []web.Problem
+	Consequences []problem.Problem
 	View         *web.View // for links into the manual
 }
 
-func (c cause) Page() *problem.Page { return problem.Problem(c.Problem).Page() }
-
 // Causes returns the problems that stand open, and those that are folded away.
-func (v *view) Causes(all []web.Problem) (page struct{ Shown, More []cause }) {
+func (v *view) Causes(all []problem.Problem) (page struct{ Shown, More []cause }) {
 	var causes []cause
 	for _, p := range all {
 		if last := len(causes) - 1; p.Cause != "" && last >= 0 {
@@ -62,28 +61,28 @@ func (v *view) Causes(all []web.Problem) (page struct{ Shown, More []cause }) {
 }
 
 // Headline says what happens to mail.
-func (v *view) Headline(s web.Status) string {
-	if !s.Flows() && problem.WaitingSince(web.ListProblems(s)).IsZero() {
+func (v *view) Headline(s backend.Status) string {
+	if !s.Flows() && problem.WaitingSince(s.Problems).IsZero() {
 		return "Mail is not flowing."
 	}
-	return problem.DescribeFlow(web.ListProblems(s), s.Mail, v.HasDelivered(), v.Now)
+	return problem.DescribeFlow(s.Problems, s.Mail, v.HasDelivered(), v.Now)
 }
 
 // IsDown reports whether the headline tells of an outage.
-func (v *view) IsDown(s web.Status) bool {
-	return !s.Flows() || !problem.WaitingSince(web.ListProblems(s)).IsZero()
+func (v *view) IsDown(s backend.Status) bool {
+	return !s.Flows() || !problem.WaitingSince(s.Problems).IsZero()
 }
 
-func (v *view) Refusals(s web.Status) string {
-	return problem.DescribeRefusals(web.ListProblems(s), s.Mail)
+func (v *view) Refusals(s backend.Status) string {
+	return problem.DescribeRefusals(s.Problems, s.Mail)
 }
 
 // Locate is Cite for the texts that do not yet say where the manual is, as those of problems do.
 func (v *view) Locate(text string) template.HTML { return v.Cite(manual.Locate(text)) }
 
 // ToDo says how many problems there are. Advice is none.
-func (v *view) ToDo(s web.Status) string {
-	n := problem.CountFaults(web.ListProblems(s))
+func (v *view) ToDo(s backend.Status) string {
+	n := problem.CountFaults(s.Problems)
 	switch n {
 	case 0:
 		if len(s.Problems) > 0 || s.Mail.IsMostRefused() {
@@ -97,6 +96,6 @@ func (v *view) ToDo(s web.Status) string {
 }
 
 // LayersOff leaves out the layers that say how far they are, as Sluice cannot know whether these are set up.
-func (v *view) LayersOff(s web.Status) []web.Layer {
-	return slices.DeleteFunc(s.LayersOff(), func(l web.Layer) bool { return l.State != "" })
+func (v *view) LayersOff(s backend.Status) []backend.Layer {
+	return slices.DeleteFunc(s.LayersOff(), func(l backend.Layer) bool { return l.State != "" })
 }

@@ -7,18 +7,19 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/tenant/routing"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
 
 // A domainPage has the DNS records of a domain that a tenant has, or may want to add.
 type domainPage struct {
-	Domain  string          `json:"domain"`
-	Tenant  string          `json:"tenant"`
-	Active  bool            `json:"active"` // the tenant has it
-	Records []web.DNSRecord `json:"records"`
+	Domain  string              `json:"domain"`
+	Tenant  string              `json:"tenant"`
+	Active  bool                `json:"active"` // the tenant has it
+	Records []backend.DNSRecord `json:"records"`
 	// TLS is apart from Records, as programs publish those, and wait until all are found.
-	TLS []web.DNSRecord `json:"tls"`
+	TLS []backend.DNSRecord `json:"tls"`
 
 	Alias      aliasing     `json:"-"`
 	NeedsProof bool         `json:"-"`
@@ -85,11 +86,11 @@ func (c *Pages) showDomain(q *web.Call) (any, error) {
 
 // addRecords looks up the records of a page. The proof is needed only until the domain is added.
 func (c *Pages) addRecords(q *web.Call, page *domainPage) {
-	page.Records, page.TLS = []web.DNSRecord{}, []web.DNSRecord{}
+	page.Records, page.TLS = []backend.DNSRecord{}, []backend.DNSRecord{}
 	page.NeedsProof = page.Tenant != "" || !q.Who.All
 	if !page.Active && page.NeedsProof {
 		wanted := c.gate.ProofOf(page.Tenant, page.Domain)
-		r := web.DNSRecord{Purpose: "proof", Type: "TXT", Name: wanted.Name, Value: wanted.Value, State: "missing"}
+		r := backend.DNSRecord{Purpose: "proof", Type: "TXT", Name: wanted.Name, Value: wanted.Value, State: "missing"}
 		switch found, err := c.gate.FindProof(q.Context(), wanted); {
 		case err != nil:
 			r.State = "unknown"
@@ -108,7 +109,7 @@ func (c *Pages) addRecords(q *web.Call, page *domainPage) {
 }
 
 // Rows returns all that the page shows.
-func (p *domainPage) Rows() []web.DNSRecord { return slices.Concat(p.Records, p.TLS) }
+func (p *domainPage) Rows() []backend.DNSRecord { return slices.Concat(p.Records, p.TLS) }
 
 // changeDomain takes the forms that add and remove a domain.
 func (c *Pages) changeDomain(q *web.Call) (any, error) {
@@ -157,6 +158,6 @@ var recordWords = map[string]struct{ Title, Use string }{
 }
 
 // RecordWords returns the title of a record, and what it is for.
-func (v *view) RecordWords(r web.DNSRecord) struct{ Title, Use string } {
+func (v *view) RecordWords(r backend.DNSRecord) struct{ Title, Use string } {
 	return recordWords[r.Purpose]
 }

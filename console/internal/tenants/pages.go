@@ -6,6 +6,7 @@ import (
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/settings"
 	"sluice/console/internal/web"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
 
@@ -16,7 +17,7 @@ type Pages struct {
 	gate     *web.Gate
 	log      *web.Log
 	mail     web.Mail
-	backend  web.Site
+	backend  backend.Site
 	settings *settings.Pages
 	held     *heldmail.Pages
 

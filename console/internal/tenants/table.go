@@ -13,6 +13,7 @@ import (
 	"sluice/internal/parse/mailquery"
 	"sluice/internal/problem"
 	"sluice/internal/tenant/mxwatch"
+	"sluice/internal/ui/backend"
 )
 
 // The number of tenants in an answer: 50 on a page and 100 for programs, or at most 1,000 if the request says so.
@@ -130,7 +131,7 @@ func (c *Pages) findTenants(query listQuery) *TenantList {
 	return page
 }
 
-func (c *Pages) describe(t web.Tenant, counts *recentCounts) tableRow {
+func (c *Pages) describe(t backend.Tenant, counts *recentCounts) tableRow {
 	row := tableRow{
 		tenantRow: c.rowOf(t), Mailboxes: c.setup.CountMailboxes(t.Name), Waiting: c.backend.CountWaiting(t.Name), MX: c.stateOfMX(t.Domains),
 		Problems: append([]problem.Problem{}, c.backend.ProblemsOf(t.Name)...), LastHour: c.backend.LastHour().Tenants[t.Name],

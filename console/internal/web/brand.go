@@ -9,33 +9,13 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/brand"
 	"sluice/policy"
-	"sluice/settings"
 )
 
-// A Brand is the name, logo and colour of pages and mails. An empty field is not set.
-type Brand = brand.Brand
-
-// ChangedLook returns the language and the brand that people have set at an owner's own level.
-func ChangedLook(book Records, owner string) (code string, b Brand) {
-	for _, r := range book.Of(owner, settings.Language) {
-		code = r.Value
-	}
-	if !strings.HasPrefix(owner, policy.TenantOwner) {
-		return code, b
-	}
-	fields := map[string]*string{"name": &b.Name, "logo": &b.Logo, "colour": &b.Colour}
-	for _, r := range book.Of(owner, settings.Brand) {
-		if field := fields[r.Name]; field != nil {
-			*field = r.Value
-		}
-	}
-	return code, b
-}
-
 // BrandOf returns the brand in force for an owner's tenant.
-func (c *Setup) BrandOf(owner string) Brand {
+func (c *Setup) BrandOf(owner string) brand.Brand {
 	tenant, _ := c.TenantOf(owner)
 	return c.Resolver.InForce(policy.TenantOwner + tenant).Brand
 }
@@ -70,7 +50,7 @@ func (v *View) House() string {
 }
 
 // NameOrganisation returns the name that the digest of a tenant's address has, unless a brand gives another.
-func (c *Setup) NameOrganisation(t Tenant, address string) string {
+func (c *Setup) NameOrganisation(t backend.Tenant, address string) string {
 	if _, ours := c.TenantOf(address); !ours {
 		address = ""
 	}
@@ -90,7 +70,7 @@ func (c *server) serveBrand(w http.ResponseWriter, r *http.Request) {
 	case "colour":
 		if colour, err := brand.ParseColour(version); err == nil {
 			h.Set("Content-Type", staticTypes[".css"])
-			content = []byte(Brand{Colour: colour}.Palette().CSS())
+			content = []byte(brand.Brand{Colour: colour}.Palette().CSS())
 		}
 	case "logo":
 		c.setup.Resolver.Refresh()

@@ -9,6 +9,7 @@ import (
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
 
@@ -66,7 +67,7 @@ func (c *Rights) findChoices(p *Person, scope, text string) (all []choice) {
 			all = append(all, choice{owner, kind, tenant})
 		}
 	}
-	addTenant := func(t Tenant, withDomains bool) {
+	addTenant := func(t backend.Tenant, withDomains bool) {
 		isNamed := t.Name != "" && (has(t.Name) || has(t.Title))
 		if isNamed {
 			add(policy.TenantOwner+t.Name, "Tenant")
@@ -117,13 +118,13 @@ func (c *Rights) findChoices(p *Person, scope, text string) (all []choice) {
 }
 
 // listNearTenants returns the tenants whose groups and mailboxes the chooser searches: all, unless they are many.
-func (c *Rights) listNearTenants(p *Person, scope string) []Tenant {
+func (c *Rights) listNearTenants(p *Person, scope string) []backend.Tenant {
 	chosen, _ := c.Setup.TenantOf(cmp.Or(scope, policy.Everybody))
 	if named, _ := c.conf.Site.CountTenants(); p.SeesAll() && named > maxChoices {
-		return slices.CompactFunc([]Tenant{c.Setup.Tenant(chosen), c.Setup.Tenant("")}, func(a, b Tenant) bool { return a.Name == b.Name })
+		return slices.CompactFunc([]backend.Tenant{c.Setup.Tenant(chosen), c.Setup.Tenant("")}, func(a, b backend.Tenant) bool { return a.Name == b.Name })
 	}
 	all := slices.Collect(c.TenantsOf(p))
-	if i := slices.IndexFunc(all, func(t Tenant) bool { return t.Name == chosen }); i > 0 {
+	if i := slices.IndexFunc(all, func(t backend.Tenant) bool { return t.Name == chosen }); i > 0 {
 		return slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}
 	return all

@@ -3,7 +3,6 @@ package web
 import (
 	"context"
 	"errors"
-	"fmt"
 	"iter"
 	"log/slog"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"sluice/fingerprint"
 	"sluice/internal/filter/reported"
 	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
@@ -20,7 +20,7 @@ import (
 
 // Config has what a console needs. A field is required unless its comment says what nil means.
 type Config struct {
-	Site Site
+	Site backend.Site
 	Mail Mail
 	Book Book
 	Desk *quarantine.Desk
@@ -34,23 +34,15 @@ type Config struct {
 	// Operators returns the addresses of the operators, who may do everything, in lower case.
 	Operators func() []string
 	// Tokens returns the tokens for programs. Nil means none.
-	Tokens func() []Token
+	Tokens func() []backend.Token
 	// Report takes reports of messages. Nil means that there is no page for them.
 	Report Reporter
 	// Suspensions has the senders whose outgoing mail is stopped. Nil means that there are none.
-	Suspensions Suspensions
+	Suspensions backend.Suspensions
 	// Now is the clock. Nil means time.Now.
 	Now func() time.Time
 	// Log gets no addresses and no subjects. Nil means slog.Default.
 	Log *slog.Logger
-}
-
-// A Token lets a program use the API, with the header field "Authorization: Bearer …".
-type Token struct {
-	Name   string // for the list of changes
-	Token  string
-	Role   string // helpdesk, admin or operator
-	Tenant string // whose mail it may see; "": that of all tenants
 }
 
 // Mail finds outcomes, and erases their subjects. *tracking.Log implements it.
@@ -117,43 +109,3 @@ var (
 	ErrTooOld     = errors.New("the message is forgotten")          // no pod has what a report of this ID needs
 	ErrPodSilent  = errors.New("the message's pod does not answer") // it may have that
 )
-
-// Suspensions are the senders whose outgoing mail is deferred, as their accounts may be stolen.
-type Suspensions interface {
-	// List returns them as this pod knows them, the latest first. It does not wait.
-	List() []Suspension
-	// Renew returns nil once List has those of all pods.
-	Renew(ctx context.Context) error
-	// SenderOf returns the Address under which the mail of a mailbox is suspended.
-	SenderOf(m policy.Mailbox) string
-	// Resume ends a suspension on all pods.
-	Resume(ctx context.Context, s Suspension) error
-}
-
-// A Suspension defers all outgoing mail of a sender.
-type Suspension struct {
-	Address string    `json:"address"`
-	Tenant  string    `json:"tenant"`
-	Since   time.Time `json:"since"`
-	Until   time.Time `json:"until"`   // if nobody ends it
-	Reason  string    `json:"reason"`  // "unknown" recipients, or "refused" messages
-	Count   int       `json:"count"`   // of those, in the hour before Since
-	Of      int       `json:"of"`      // all recipients in that hour; 0 for "refused"
-	Watched bool      `json:"watched"` // when it began, its rule stopped no mail
-}
-
-// Why returns the reason in words.
-func (s Suspension) Why() string {
-	why := fmt.Sprintf("%d of %d recipients did not exist", s.Count, s.Of)
-	switch {
-	case s.Reason != "refused":
-	case s.Count == 1:
-		why = "1 message was spam or malware"
-	default:
-		why = fmt.Sprintf("%d messages were spam or malware", s.Count)
-	}
-	if s.Watched {
-		why += " (shadow mode)"
-	}
-	return why
-}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -12,8 +13,8 @@ import (
 // A memo has what one request has looked up. Each answer costs as much as a tenant has domains, records or staff, and a
 // request may have 100,000 changes that ask the same.
 type memo struct {
-	Resolver
-	tenants   map[string]*Tenant           // nil: there is none
+	backend.Resolver
+	tenants   map[string]*backend.Tenant   // nil: there is none
 	aliases   map[string]map[string]string // by owner
 	operators map[string]bool
 	wide      map[string]Role            // in all tenants, by address
@@ -26,7 +27,7 @@ func (c *Rights) WithMemo() *Rights {
 	if c.memo != nil {
 		return c
 	}
-	m := &memo{Resolver: c.Setup.Resolver, tenants: map[string]*Tenant{}, aliases: map[string]map[string]string{}, staff: map[string]map[string]Role{}}
+	m := &memo{Resolver: c.Setup.Resolver, tenants: map[string]*backend.Tenant{}, aliases: map[string]map[string]string{}, staff: map[string]map[string]Role{}}
 	with := *c
 	with.Setup = new(*c.Setup)
 	with.Setup.Resolver, with.memo = m, m
@@ -52,7 +53,7 @@ func indexRoles(helpers, admins []string) map[string]Role {
 	return all
 }
 
-func (m *memo) Tenant(name string) (Tenant, bool) {
+func (m *memo) Tenant(name string) (backend.Tenant, bool) {
 	found, asked := m.tenants[name]
 	if !asked {
 		if t, ok := m.Resolver.Tenant(name); ok {
@@ -61,7 +62,7 @@ func (m *memo) Tenant(name string) (Tenant, bool) {
 		m.tenants[name] = found
 	}
 	if found == nil {
-		return Tenant{}, false
+		return backend.Tenant{}, false
 	}
 	return *found, true
 }

@@ -7,6 +7,7 @@ import (
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/group"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
 
@@ -49,7 +50,7 @@ func (c *Rights) Owner(p *Person, text string) (owner string, err error) {
 }
 
 // TitleOf returns a tenant's name for people.
-func TitleOf(t Tenant) string {
+func TitleOf(t backend.Tenant) string {
 	switch {
 	case t.Title != "":
 		return t.Title

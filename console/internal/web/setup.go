@@ -27,8 +27,8 @@ import (
 // settings. It knows no rights.
 type Setup struct {
 	conf     *Config
-	Resolver Resolver // the Site, or a memo of it
-	plan     *plan    // nil, but in the result of withPlan
+	Resolver backend.Resolver // the Site, or a memo of it
+	plan     *plan            // nil, but in the result of withPlan
 }
 
 // Now returns the time.
@@ -67,11 +67,11 @@ func (c *Setup) TenantOf(owner string) (tenant string, ok bool) {
 	return c.conf.Site.TenantOf(policy.DomainOf(owner))
 }
 
-func (c *Setup) Tenant(name string) Tenant {
+func (c *Setup) Tenant(name string) backend.Tenant {
 	if t, ok := c.Resolver.Tenant(name); ok {
 		return t
 	}
-	return Tenant{Name: name}
+	return backend.Tenant{Name: name}
 }
 
 func IsMailbox(owner string) bool {
@@ -117,7 +117,7 @@ func (c *Setup) MarkOf(mailbox, tenant string) string {
 }
 
 // ownersIn returns the owners that stand for a tenant's mail.
-func (c *Setup) ownersIn(t Tenant) []string {
+func (c *Setup) ownersIn(t backend.Tenant) []string {
 	if named, _ := c.conf.Site.CountTenants(); t.Name == "" && named > 0 { // an empty name would stand for everybody
 		return t.Domains
 	}
@@ -150,7 +150,7 @@ func (c *Setup) Levels(owner string) []string {
 }
 
 // Changed returns what people have set at an owner's own level, without allow and block lists.
-func (c *Setup) Changed(owner string) (v Values) {
+func (c *Setup) Changed(owner string) (v backend.Values) {
 	one := func(kind string) *string {
 		for _, r := range c.conf.Book.Of(owner, kind) {
 			return &r.Value
@@ -195,7 +195,7 @@ func (c *Setup) Changed(owner string) (v Values) {
 		}
 		v.Aliases[r.Name] = r.Value
 	}
-	v.Language, v.Brand = ChangedLook(c.conf.Book, owner)
+	v.Language, v.Brand = backend.ChangedLook(c.conf.Book.Of, owner)
 	v.Admins, v.Helpdesk = c.Names(owner, settings.Admin), c.Names(owner, settings.Helpdesk)
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		v.Domains = c.conf.Site.DomainsOf(name)
@@ -211,31 +211,9 @@ func (c *Setup) Names(owner, kind string) []string {
 	return all
 }
 
-// Under returns v with those settings replaced that w, a more specific level, sets. It ignores the
-// people and aliases of w.
-func (v Values) Under(w Values) Values {
-	v.Thresholds = Overlay(v.Thresholds, w.Thresholds)
-	v.SubjectMark = cmp.Or(w.SubjectMark, v.SubjectMark)
-	v.Sensitivity = cmp.Or(w.Sensitivity, v.Sensitivity)
-	v.Digest = cmp.Or(w.Digest, v.Digest)
-	v.Language, v.Brand = cmp.Or(w.Language, v.Language), w.Brand.Over(v.Brand)
-	if len(w.Servers) > 0 {
-		v.Servers = w.Servers
-	}
-	return v
-}
-
-// Overlay returns t, with each threshold that is set in u replaced by that of u.
-func Overlay(t, u policy.Thresholds) policy.Thresholds {
-	return policy.Thresholds{
-		Tag: cmp.Or(u.Tag, t.Tag), Quarantine: cmp.Or(u.Quarantine, t.Quarantine),
-		Reject: cmp.Or(u.Reject, t.Reject), Greylist: cmp.Or(u.Greylist, t.Greylist),
-	}
-}
-
 // InForce returns the settings in force for an owner. Admins, helpdesk and aliases are those of
 // its own level.
-func (c *Setup) InForce(owner string) (v Values) {
+func (c *Setup) InForce(owner string) (v backend.Values) {
 	v = c.Resolver.InForce(owner)
 	own := c.At(owner)
 	v.Admins, v.Helpdesk, v.Aliases = own.Admins, own.Helpdesk, own.Aliases
@@ -247,9 +225,9 @@ func (c *Setup) InForce(owner string) (v Values) {
 
 // At returns the settings made at an owner's own level, in the file or by people, without those of
 // the levels above. Allow and block lists are not included.
-func (c *Setup) At(owner string) Values {
+func (c *Setup) At(owner string) backend.Values {
 	file, changed := c.conf.Site.File(owner), c.Changed(owner)
-	v := Values{}.Under(file).Under(changed)
+	v := backend.Values{}.Under(file).Under(changed)
 	v.Admins, v.Helpdesk = Union(file.Admins, changed.Admins), Union(file.Helpdesk, changed.Helpdesk)
 	if len(file.Aliases)+len(changed.Aliases) > 0 {
 		v.Aliases = map[string]string{}

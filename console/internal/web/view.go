@@ -11,6 +11,7 @@ import (
 
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/tenant/group"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -40,7 +41,7 @@ func (c *server) newView(q *Call, page string, data any) *View {
 }
 
 // tenant returns the tenant whose name and time zone the page uses.
-func (v *View) tenant() Tenant {
+func (v *View) tenant() backend.Tenant {
 	name, _ := v.server.setup.TenantOf(v.reader)
 	return v.server.setup.Tenant(name)
 }

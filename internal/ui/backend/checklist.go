@@ -37,7 +37,7 @@ type DomainTest struct {
 	Owners       []string  // domains and tenants
 	Servers      []string  // nil: those in force
 	Began        time.Time // before typed servers were tested, whose replies then count
-	Inside       bool      // as for console.Site.Test
+	Inside       bool      // as for Site.Test
 	NamesServers bool      // the reader may see their addresses
 }
 

@@ -1,2 +1,3 @@
-// Package backend declares all that the console and the quarantine need of the configuration in force.
+// Package backend declares all that the console and the quarantine need of the configuration in force, and the types
+// that they share with it.
 package backend

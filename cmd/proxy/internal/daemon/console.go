@@ -26,7 +26,7 @@ import (
 type webConsole struct {
 	*console.Console
 	site    *site.Site
-	command console.Token // of commands on this host
+	command backend.Token // of commands on this host
 	log     *slog.Logger
 }
 
@@ -46,16 +46,16 @@ func openConsole(conf site.Config, here *site.Site, mail *tracking.Log, held *qu
 	return c, service{stop: c.Close}
 }
 
-func (c *webConsole) consoleTokens() (all []console.Token) {
+func (c *webConsole) consoleTokens() (all []backend.Token) {
 	for _, t := range c.site.Config().Console.Tokens {
-		all = append(all, console.Token{Name: t.Name, Token: string(t.Token), Role: t.Role, Tenant: t.Tenant})
+		all = append(all, backend.Token{Name: t.Name, Token: string(t.Token), Role: t.Role, Tenant: t.Tenant})
 	}
 	return append(all, c.command)
 }
 
 // newCommandToken returns the token that requests from this host get for the console's API.
-func newCommandToken() console.Token {
-	return console.Token{Name: site.CommandName, Token: rand.Text(), Role: "operator"}
+func newCommandToken() backend.Token {
+	return backend.Token{Name: site.CommandName, Token: rand.Text(), Role: "operator"}
 }
 
 // serveAPI passes /-/api/v1/… to the console as an operator's /api/v1/….

@@ -28,7 +28,7 @@ func openFeedback(m *staffMailer, status *statusPage, held *quarantine.Desk, mai
 		Outages: &feedback.Outages{
 			Addresses: here.OutageAddresses, Policy: here.Policy, Answers: here.ServersAnswer,
 			Problems: func(ctx context.Context) []problem.Problem {
-				return listProblems(status.gather(ctx, []byte(lastReport)))
+				return status.gather(ctx, []byte(lastReport)).Problems
 			},
 			Send: func(ctx context.Context, to string, n feedback.OutageNotice) int {
 				text := n.Text(here.Zone(n.Tenant), here.Spools(policy.TenantOwner+n.Tenant))

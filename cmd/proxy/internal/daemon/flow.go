@@ -10,11 +10,11 @@ import (
 
 	"sluice/cmd/proxy/internal/process"
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/dns"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/problem"
 	"sluice/internal/problem/flow"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/store/seal"
 	"sluice/stream"
@@ -106,7 +106,7 @@ func nameDown(s flow.Server) problem.Problem {
 
 // reportServer adds one of the recipients' servers, and what is wrong with it, to a pod's report.
 func reportServer(r *report, s flow.Server, tlsFault string, routes *flow.Routes) {
-	peer := console.Peer{Name: s.Address, Detail: nameRoutes(s.Routes), State: "Answers", OK: s.Since.IsZero()}
+	peer := backend.Peer{Name: s.Address, Detail: nameRoutes(s.Routes), State: "Answers", OK: s.Since.IsZero()}
 	if s.Connections > 0 {
 		peer.Value = strconv.Itoa(s.Connections)
 	}
@@ -148,7 +148,7 @@ func reportServer(r *report, s flow.Server, tlsFault string, routes *flow.Routes
 func markFailingServers(r *report) {
 	states := map[problem.Code]string{problem.MailDeferred: "Answers, but defers mail", problem.MailRefused: "Answers, but rejects mail"}
 	for _, p := range r.Problems {
-		if i := slices.IndexFunc(r.Servers, func(s console.Peer) bool { return s.OK && s.Name == p.Subject }); i >= 0 && states[p.Code] != "" {
+		if i := slices.IndexFunc(r.Servers, func(s backend.Peer) bool { return s.OK && s.Name == p.Subject }); i >= 0 && states[p.Code] != "" {
 			r.Servers[i].State = states[p.Code]
 		}
 	}

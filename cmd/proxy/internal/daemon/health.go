@@ -64,7 +64,7 @@ func (l *latestProblems) listAt(now time.Time) []problem.Problem {
 		l.asking.Go(func() {
 			defer done()
 			gathered := l.status.gather(context.Background(), []byte(lastReport))
-			l.all.Store(new(listProblems(gathered)))
+			l.all.Store(new(gathered.Problems))
 			l.hour.Store(&gathered.Mail)
 		})
 	}

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/mail/mailaddr"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/stream"
 )
@@ -111,8 +111,8 @@ var lastMove = []byte("junk 1 last move")
 func noteMove(pod *pod) { pod.SetLabel(lastMove, 255) }
 
 // describeMoves returns whether moves to Junk arrive. Nothing else shows that a mail server has stopped sending them.
-func describeMoves(pod *pod) console.Layer {
-	layer := console.Layer{
+func describeMoves(pod *pod) backend.Layer {
+	layer := backend.Layer{
 		Name: "junk", Title: "Junk learning", Setting: "sluice dovecot add", Page: "docs/mail-servers/dovecot.md",
 		How:   "No move to or from a Junk folder has arrived in the last 36 days. If Dovecot is set up for it, move a message to test it.",
 		State: "No move to or from a Junk folder has been seen yet. If Dovecot is set up for it, move a message to Junk to test it.",

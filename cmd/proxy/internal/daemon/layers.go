@@ -2,13 +2,13 @@ package daemon
 
 import (
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/filter/learning"
+	"sluice/internal/ui/backend"
 )
 
 // describeLayers returns the defences that need a setting, and whether each has it.
-func describeLayers(l site.Config, learner *learning.Learner, greylists bool) []console.Layer {
-	reports := console.Layer{
+func describeLayers(l site.Config, learner *learning.Learner, greylists bool) []backend.Layer {
+	reports := backend.Layer{
 		Name: "reports", Title: "Spam reports by mail", On: l.Reports.Spam != "" || l.Reports.Token != "" || len(l.Reports.Traps) > 0,
 		How:     "Users have no address to which they can forward spam. Choose one in a separate domain, whose MX is Sluice.",
 		Setting: "reports: {spam: spam@reports.example.test}", Page: "docs/training.md#report-spam",
@@ -17,7 +17,7 @@ func describeLayers(l site.Config, learner *learning.Learner, greylists bool) []
 		reports.On, reports.Setting = false, "fingerprint: {memory: 64MiB}"
 		reports.How = "Nobody can report spam, as fingerprints are off. Give them memory and restart."
 	}
-	return []console.Layer{
+	return []backend.Layer{
 		{
 			Name: "lists", Title: "DNS lists", On: len(l.DNSLists) > 0,
 			How:     "Known sources of spam are not recognised. Choose lists whose terms of use you meet.",

@@ -12,7 +12,6 @@ import (
 	"sluice/cluster"
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/filter"
 	"sluice/filter/attachment"
 	"sluice/filter/headers"
@@ -21,6 +20,7 @@ import (
 	"sluice/internal/filter/sender"
 	"sluice/internal/filter/starter"
 	"sluice/internal/problem"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/lesson"
 	"sluice/reports"
 )
@@ -152,8 +152,8 @@ func (t *teacher) listLearningProblems() []problem.Problem {
 }
 
 // describeLearning returns whether anything is learned, and whether it counts yet.
-func describeLearning(l site.Config, learner *learning.Learner) console.Layer {
-	layer := console.Layer{
+func describeLearning(l site.Config, learner *learning.Learner) backend.Layer {
+	layer := backend.Layer{
 		Name: "learning", Title: "Learning", On: l.Learned.Model != "" || l.Learned.Online,
 		How:     "Nothing is learned from your own good mail and spam.",
 		Setting: "learned: {online: true}", Page: "docs/training.md",

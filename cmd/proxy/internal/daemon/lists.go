@@ -14,11 +14,11 @@ import (
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
-	"sluice/console"
 	"sluice/internal/cluster/numbering"
 	"sluice/internal/cluster/persist"
 	"sluice/internal/parse/addrlist"
 	"sluice/internal/tenant/audit"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/remedy"
 	"sluice/policy"
 )
@@ -60,9 +60,9 @@ func openLists(live *policy.LiveLists, pod *pod, keeper *keeper, here *site.Site
 }
 
 // listForConsole implements site.Parts.Commanded.
-func (c *commandLists) listForConsole() (all []console.Commanded) {
+func (c *commandLists) listForConsole() (all []backend.Commanded) {
 	for _, e := range c.listEntries() {
-		all = append(all, console.Commanded{List: e.List, Entry: e.Entry, Until: e.Until})
+		all = append(all, backend.Commanded{List: e.List, Entry: e.Entry, Until: e.Until})
 	}
 	return all
 }

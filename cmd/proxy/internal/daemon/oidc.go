@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/problem"
 	"sluice/internal/tenant/oidc"
+	"sluice/internal/ui/backend"
 )
 
 // openIssuers makes the part that knows the issuers for single sign-on.
@@ -61,7 +61,7 @@ func issuerProblems(here *site.Site) (all []problem.Problem) {
 }
 
 // describeSecondFactor returns the layer that keeps a stolen mailbox password from opening the vault, if there is one.
-func describeSecondFactor(here *site.Site) []console.Layer {
+func describeSecondFactor(here *site.Site) []backend.Layer {
 	if here.Parts.Vault == nil {
 		return nil
 	}
@@ -70,7 +70,7 @@ func describeSecondFactor(here *site.Site) []console.Layer {
 	if tenant != "" {
 		whose = "Staff of " + tenant
 	}
-	return []console.Layer{{
+	return []backend.Layer{{
 		Name: "second_factor", Title: "Second factor for staff", On: !found,
 		How:     whose + " can sign in with a link by mail, so one stolen mailbox password opens other people's mail in the vault. Require a second factor of them, or single sign-on.",
 		Setting: "second_factor: required", Page: "docs/console.md#second-factor",

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"sluice/config"
-	"sluice/console"
 	"sluice/internal/outgoing/signing"
 	"sluice/internal/problem"
 	"sluice/internal/tenant/mailboxes"
@@ -132,7 +131,7 @@ func TestChecklistClearsDKIM(t *testing.T) {
 func TestHostNeedsNoMX(t *testing.T) {
 	h := startForwarding(t, forwardingPlace{})
 	for domain, want := range map[string]bool{"school.test": true, "mx.school.test": false} {
-		if all := h.site.CheckRecords(t.Context(), "school", domain); slices.ContainsFunc(all, func(r console.DNSRecord) bool { return r.Purpose == "MX" }) != want {
+		if all := h.site.CheckRecords(t.Context(), "school", domain); slices.ContainsFunc(all, func(r backend.DNSRecord) bool { return r.Purpose == "MX" }) != want {
 			t.Errorf("%s: %v", domain, all)
 		}
 	}

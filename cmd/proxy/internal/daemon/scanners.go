@@ -9,10 +9,10 @@ import (
 
 	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
-	"sluice/console"
 	"sluice/filter"
 	"sluice/filter/antivirus"
 	"sluice/internal/problem"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/stream"
 )
@@ -54,7 +54,7 @@ func (w *scanWatch) reportEngines(ctx context.Context, r *report) {
 	w.areSound.Store(!slices.ContainsFunc(results, func(e antivirus.CheckResult) bool { return !e.Works }))
 	top, _ := state.Setup.Policy.Own(policy.Everybody)
 	for _, e := range results {
-		peer := console.Peer{Name: e.Engine, Detail: e.Address, State: cmp.Or(e.Found, "Answers"), OK: e.Works}
+		peer := backend.Peer{Name: e.Engine, Detail: e.Address, State: cmp.Or(e.Found, "Answers"), OK: e.Works}
 		if !e.Works {
 			remedy := " Start it again."
 			peer.State = "No answer"

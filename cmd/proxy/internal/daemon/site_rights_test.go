@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"sluice/console"
+	"sluice/internal/ui/backend"
 	"sluice/settings"
 )
 
@@ -48,9 +48,9 @@ func (u consoleUser) want(status int, request string) []byte {
 	return out.Body.Bytes()
 }
 
-func (u consoleUser) now(owner string) console.Values {
+func (u consoleUser) now(owner string) backend.Values {
 	u.t.Helper()
-	var page struct{ Now console.Values }
+	var page struct{ Now backend.Values }
 	if err := json.Unmarshal(u.want(http.StatusOK, "GET /settings/"+url.PathEscape(owner)), &page); err != nil {
 		u.t.Fatal(err)
 	}

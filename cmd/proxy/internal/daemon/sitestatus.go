@@ -28,7 +28,7 @@ const countWait = 5 * time.Second
 
 func (s *statusPage) summarise(ctx context.Context) SiteStatus {
 	now, gathered := time.Now().In(s.site.Zone("")), s.gather(ctx, nil)
-	all, hour := listProblems(gathered), gathered.Mail
+	all, hour := gathered.Problems, gathered.Mail
 	out := SiteStatus{State: States[0], Headline: problem.HeadlineOfSite(all, hour, s.site.HasDelivered(), now), Problems: all, LastHour: &hour}
 	if len(all) > 0 {
 		out.State = States[min(max(all[0].Severity.Rank()-problem.Advice.Rank(), 0), len(States)-1)]

@@ -11,10 +11,10 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/internal/problem"
 	"sluice/internal/store/storemark"
 	"sluice/internal/store/storewatch"
+	"sluice/internal/ui/backend"
 	"sluice/store"
 	"sluice/store/seal"
 )
@@ -113,7 +113,7 @@ func (st *storeStatus) reportStores(r *report) {
 			r.say(problem.StoreFilling, c.Name, "Make room, or keep less. Once it is full, nothing can be stored, and a mail server on the same disk defers all mail.",
 				"The disk of the store %s is nearly full: %s", c.Name, shortage)
 		}
-		peer := console.Peer{Name: c.Name, Detail: string(c.URL), State: "In use", OK: err == nil && works[c.Name]}
+		peer := backend.Peer{Name: c.Name, Detail: string(c.URL), State: "In use", OK: err == nil && works[c.Name]}
 		if c.Bucket != "" {
 			peer.Detail += ", " + c.Bucket
 		}

@@ -11,10 +11,10 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/cmd/proxy/internal/site"
-	"sluice/console"
 	"sluice/dns"
 	"sluice/internal/mail/tlspolicy"
 	"sluice/internal/problem"
+	"sluice/internal/ui/backend"
 	"sluice/tracking"
 )
 
@@ -85,11 +85,11 @@ func (c *certificates) checkTLSA(ctx context.Context, before []tlspolicy.Report)
 }
 
 // describeSTARTTLS returns a layer that is off if a listener for incoming mail has no certificate.
-func describeSTARTTLS(conf site.Config) []console.Layer {
+func describeSTARTTLS(conf site.Config) []backend.Layer {
 	if conf.NewTLSChecker(nil, tls.Certificate{}).OffersTLS() {
 		return nil
 	}
-	return []console.Layer{{
+	return []backend.Layer{{
 		Name: "starttls", Title: "STARTTLS",
 		How:     "Mail arrives in clear text, and not at all from senders that demand TLS. Give the listener a certificate, and restart.",
 		Setting: `listeners: [{address: "0.0.0.0:25", tls: {acme: true}}]`, Page: "docs/certificates.md",

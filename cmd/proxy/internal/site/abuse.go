@@ -4,12 +4,12 @@ import (
 	"context"
 	"time"
 
-	"sluice/console"
 	"sluice/internal/filter/abuse"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
 
-// A GuardSite implements abuse.Site and console.Suspensions.
+// A GuardSite implements abuse.Site and backend.Suspensions.
 type GuardSite struct{ *Site }
 
 func (s GuardSite) Effect(scope *policy.Scope, f *policy.Finding) abuse.Effect {
@@ -33,9 +33,9 @@ func (s GuardSite) Renew(ctx context.Context) error {
 	return err
 }
 
-func (s GuardSite) List() (all []console.Suspension) {
+func (s GuardSite) List() (all []backend.Suspension) {
 	for _, one := range s.Parts.Guard.List() {
-		all = append(all, console.Suspension{
+		all = append(all, backend.Suspension{
 			Address: one.Address, Tenant: one.Tenant, Since: one.Since.Truncate(time.Second), Until: one.Until().Truncate(time.Second),
 			Reason: one.Reason, Count: one.Count, Of: one.Of, Watched: one.Watched,
 		})
@@ -45,7 +45,7 @@ func (s GuardSite) List() (all []console.Suspension) {
 
 func (GuardSite) SenderOf(m policy.Mailbox) string { return abuse.Normalise(m) }
 
-func (s GuardSite) Resume(ctx context.Context, one console.Suspension) error {
+func (s GuardSite) Resume(ctx context.Context, one backend.Suspension) error {
 	if err := s.Parts.Guard.Resume(ctx, one.Tenant, one.Address); err != abuse.ErrNotSuspended { // else somebody was faster
 		return err
 	}

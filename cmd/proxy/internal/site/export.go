@@ -12,7 +12,6 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"sluice/config"
-	"sluice/console"
 	"sluice/internal/parse/banlist"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/tenant/group"
@@ -40,7 +39,7 @@ func (s section) below(key string) section {
 // An exporter collects the keys that people changed.
 type exporter struct {
 	*Site
-	at      func(owner string) console.Values
+	at      func(owner string) backend.Values
 	index   *tenantIndex
 	file    map[string]section       // see fileOf
 	out     map[string]section       // the result, by tenant; "" is the top level
@@ -93,7 +92,7 @@ func (l *exportedLevel) list(key string) []any {
 
 // Export returns as YAML the keys that people changed, with their current values. These can replace the same
 // keys in the configuration file. at is console.Console.At.
-func (s *Site) Export(tenant string, at func(owner string) console.Values) (string, error) {
+func (s *Site) Export(tenant string, at func(owner string) backend.Values) (string, error) {
 	s.Refresh()
 	e := &exporter{Site: s, at: at, index: s.tenantIndex(), file: map[string]section{}, out: map[string]section{}}
 	changed := map[string]map[string][]settings.Record{} // by owner and kind

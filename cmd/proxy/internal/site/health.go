@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"sluice/config"
-	"sluice/console"
 	"sluice/dns"
 	"sluice/filter/antivirus"
 	"sluice/internal/problem"
@@ -56,7 +55,7 @@ func (s *Site) lookUpMX(ctx context.Context, domain string) mxwatch.State {
 }
 
 // stateOfMX sums up a result of checkMX.
-func stateOfMX(records []console.DNSRecord) mxwatch.State {
+func stateOfMX(records []backend.DNSRecord) mxwatch.State {
 	if len(records) == 0 {
 		return mxwatch.Yes // it needs none
 	}

@@ -11,7 +11,6 @@ import (
 	"weak"
 
 	"sluice/config"
-	"sluice/console"
 	"sluice/internal/problem/ineffective"
 	"sluice/internal/tenant/factor"
 	"sluice/internal/ui/backend"
@@ -122,7 +121,7 @@ var overriders = []struct {
 	}},
 	{"brand", func(s savedKeys, owner, _ string) bool {
 		_, written := s.fileLook(owner)
-		_, saved := console.ChangedLook(s.book, owner)
+		_, saved := backend.ChangedLook(s.book.Of, owner)
 		return saved.Over(written) != written.Over(saved)
 	}},
 	{"recipients", func(s savedKeys, owner, tenant string) bool {

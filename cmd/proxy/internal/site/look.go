@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"sluice/config"
-	"sluice/console"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/brand"
 	"sluice/internal/ui/language"
 	"sluice/policy"
@@ -15,7 +15,7 @@ import (
 
 // fileLook returns the language and the brand that the file sets for an owner itself. They decide nothing about
 // mail, so no Snapshot has them, and a change builds none.
-func (s *Site) fileLook(owner string) (code string, b console.Brand) {
+func (s *Site) fileLook(owner string) (code string, b brand.Brand) {
 	if level, _ := s.written(owner); level != nil {
 		code, _ = language.ParseCode(level.Language) // checked with the configuration, as the others are
 	}
@@ -34,10 +34,10 @@ func (s *Site) fileLook(owner string) (code string, b console.Brand) {
 }
 
 // look returns the language and the brand in force for an owner.
-func (s *Site) look(owner string) (code string, b console.Brand) {
+func (s *Site) look(owner string) (code string, b brand.Brand) {
 	for _, level := range s.LevelsOf(owner) {
 		fileCode, fileBrand := s.fileLook(level)
-		setCode, setBrand := console.ChangedLook(s.book, level)
+		setCode, setBrand := backend.ChangedLook(s.book.Of, level)
 		code, b = cmp.Or(setCode, fileCode, code), setBrand.Over(fileBrand).Over(b)
 	}
 	return code, b

@@ -9,15 +9,15 @@ import (
 	miekg "github.com/miekg/dns"
 
 	"sluice/cmd/proxy/internal/assemble"
-	"sluice/console"
 	"sluice/dns"
 	"sluice/internal/outgoing/signing"
+	"sluice/internal/ui/backend"
 	"sluice/tracking"
 )
 
 // CheckRecords returns the DNS records that a tenant needs for a domain, and whether they are there. It
 // uses no cache, so that a record is found as soon as it is published.
-func (s *Site) CheckRecords(ctx context.Context, tenant, domain string) []console.DNSRecord {
+func (s *Site) CheckRecords(ctx context.Context, tenant, domain string) []backend.DNSRecord {
 	conf := s.conf()
 	resolver := dns.New(conf.DNSSettings())
 	defer resolver.Close()
@@ -35,7 +35,7 @@ func (s *Site) CheckRecords(ctx context.Context, tenant, domain string) []consol
 
 // checkMX returns a record for each host that a domain's MX records should name. Another name for one of
 // its addresses does as well.
-func checkMX(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, domain string) (all []console.DNSRecord) {
+func checkMX(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, domain string) (all []backend.DNSRecord) {
 	published, err := resolver.LookupMX(ctx, domain)
 	failed := assemble.IsUnanswered(err)
 	if len(published) == 0 && !failed && slices.Contains(l.ListExchangers(), domain) {
@@ -49,7 +49,7 @@ func checkMX(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, do
 	}
 	ours := map[string]bool{}
 	for _, host := range l.ListExchangers() {
-		r := console.DNSRecord{Purpose: "MX", Type: "MX", Name: domain, Value: "10 " + host + ".", State: "missing"}
+		r := backend.DNSRecord{Purpose: "MX", Type: "MX", Name: domain, Value: "10 " + host + ".", State: "missing"}
 		own, err := assemble.LookUpHost(ctx, resolver, host)
 		if _, named := addresses[host]; !named && len(addresses) > 0 && assemble.IsUnanswered(err) {
 			failed = true // those may be other names for it
@@ -81,8 +81,8 @@ func checkMX(ctx context.Context, l *assemble.Loaded, resolver *dns.Resolver, do
 const maxExchangers = 10
 
 // senderRecord returns a report about an SPF, DKIM or DMARC record for the console.
-func senderRecord(r signing.Report) console.DNSRecord {
-	out := console.DNSRecord{Purpose: r.Record, Type: "TXT", Name: r.Name, State: "wrong"}
+func senderRecord(r signing.Report) backend.DNSRecord {
+	out := backend.DNSRecord{Purpose: r.Record, Type: "TXT", Name: r.Name, State: "wrong"}
 	if r.Record == "DMARC" {
 		out.Name = "_dmarc." + r.Name
 	}

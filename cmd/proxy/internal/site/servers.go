@@ -19,7 +19,7 @@ import (
 	"sluice/stream/wire"
 )
 
-// Test implements console.Site.
+// Test implements backend.Site.
 func (s *Site) Test(ctx context.Context, owner, address string, inside bool) error {
 	state := s.State()
 	domains := s.routedDomains(state, owner)

@@ -19,7 +19,6 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
-	"sluice/console"
 	"sluice/dns"
 	"sluice/internal/filter/abuse"
 	"sluice/internal/problem"
@@ -76,7 +75,7 @@ type Parts struct {
 	Manual      fs.FS               // as in backend.Site
 
 	// Status asks all pods how they are.
-	Status func(context.Context) console.Status
+	Status func(context.Context) backend.Status
 	// LatestProblems, LastHour, HasDelivered and CountWaiting are those of backend.Health.
 	LastHour       func() problem.Hour
 	HasDelivered   func() bool
@@ -87,7 +86,7 @@ type Parts struct {
 	// Ordered returns the certificate of the section acme, or a zero one.
 	Ordered func() tls.Certificate
 	// Commanded returns the entries made by "sluice list".
-	Commanded func() []console.Commanded
+	Commanded func() []backend.Commanded
 	// BeginLesson is that of backend.Site.
 	BeginLesson func(lesson.Options) (lesson.Lesson, error)
 	// SendSampleDigest is that of backend.Readiness.

@@ -68,7 +68,7 @@ func (s *Site) Renew() {
 	s.Parts.Renewed(old, next)
 }
 
-// Refresh implements console.Site. Without it a change takes up to a second.
+// Refresh implements backend.Site. Without it a change takes up to a second.
 func (s *Site) Refresh() {
 	if s.book.IsCurrent(s.Policy()) && !s.mustFollow() {
 		return

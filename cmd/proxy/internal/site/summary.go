@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"sluice/console"
 	"sluice/internal/problem/summary"
 	"sluice/internal/stats"
 	"sluice/internal/tenant/mailboxes"
@@ -39,7 +38,7 @@ func (s *Site) SummaryReaders() (all []summary.Reader) {
 }
 
 // listAdmins returns a tenant's own admins: those of the file, the console and its list of mailboxes.
-func (s *Site) listAdmins(t console.Tenant) []string {
+func (s *Site) listAdmins(t backend.Tenant) []string {
 	all := slices.Clone(t.Admins)
 	for _, r := range s.book.Of(policy.TenantOwner+t.Name, settings.Admin) {
 		all = append(all, r.Name)

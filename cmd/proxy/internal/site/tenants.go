@@ -10,10 +10,10 @@ import (
 
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
-	"sluice/console"
 	"sluice/internal/filter/llm"
 	"sluice/internal/problem"
 	"sluice/internal/tenant/routing"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
 
@@ -172,11 +172,11 @@ func (s *Site) inFile(name string) bool {
 	return is
 }
 
-// Tenant implements console.Site.
-func (s *Site) Tenant(name string) (console.Tenant, bool) {
+// Tenant implements backend.Site.
+func (s *Site) Tenant(name string) (backend.Tenant, bool) {
 	x, in, t := s.tenantIndex(), s.Policy(), s.section(name)
 	if t == nil {
-		return console.Tenant{}, false
+		return backend.Tenant{}, false
 	}
 	t = s.withProvided(t)
 	domains := x.matched[name]
@@ -188,20 +188,20 @@ func (s *Site) Tenant(name string) (console.Tenant, bool) {
 		domains = append(own, domains...)
 		slices.Sort(domains)
 	}
-	return console.Tenant{
+	return backend.Tenant{
 		Name: name, Domains: domains, Admins: staff(t.Admins), Helpdesk: staff(t.Helpdesk), Contact: t.Contact,
 		Implied: x.written(name) == nil && s.inFile(name) && !s.book.HasTenant(name),
-		May:     console.May{Users: chosen(t.May.Users), Admins: chosen(t.May.Admins)},
+		May:     backend.May{Users: chosen(t.May.Users), Admins: chosen(t.May.Admins)},
 		Zone:    x.zone(in.InForce(policy.TenantOwner + name).Digest.Zone),
 	}, true
 }
 
-// Tenants implements console.Site. It takes time for all tenants: pages use EachTenant.
-func (s *Site) Tenants() []console.Tenant { return slices.Collect(s.EachTenant) }
+// Tenants implements backend.Site. It takes time for all tenants: pages use EachTenant.
+func (s *Site) Tenants() []backend.Tenant { return slices.Collect(s.EachTenant) }
 
 // EachTenant yields the top level, the tenants of the file in its order, those that only routes name,
 // and provisioned ones by name.
-func (s *Site) EachTenant(yield func(console.Tenant) bool) {
+func (s *Site) EachTenant(yield func(backend.Tenant) bool) {
 	x := s.tenantIndex()
 	next := func(name string) bool {
 		t, ok := s.Tenant(name)
@@ -222,14 +222,14 @@ func (s *Site) EachTenant(yield func(console.Tenant) bool) {
 }
 
 // TenantsFrom yields the tenants with a name from this one on, sorted by name.
-func (s *Site) TenantsFrom(name string) iter.Seq[console.Tenant] {
+func (s *Site) TenantsFrom(name string) iter.Seq[backend.Tenant] {
 	names := s.Policy().Tenants()
 	first, _ := slices.BinarySearch(names, name)
 	return s.tenantsNamed(names[first:])
 }
 
-func (s *Site) tenantsNamed(names []string) iter.Seq[console.Tenant] {
-	return func(yield func(console.Tenant) bool) {
+func (s *Site) tenantsNamed(names []string) iter.Seq[backend.Tenant] {
+	return func(yield func(backend.Tenant) bool) {
 		for _, name := range names {
 			if t, ok := s.Tenant(name); ok && !yield(t) {
 				return
@@ -243,7 +243,7 @@ func (s *Site) CountTenants() (all, implied int) {
 	return s.Policy().CountTenants(), len(s.tenantIndex().implied)
 }
 
-// TenantsNaming implements console.Site.
+// TenantsNaming implements backend.Site.
 func (s *Site) TenantsNaming(address string) []string {
 	return append(s.book.TenantsNaming(address), s.tenantIndex().byStaff[address]...)
 }

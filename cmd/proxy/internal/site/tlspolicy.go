@@ -7,9 +7,9 @@ import (
 	"strings"
 	"sync"
 
-	"sluice/console"
 	"sluice/dns"
 	"sluice/internal/mail/tlspolicy"
+	"sluice/internal/ui/backend"
 	"sluice/tracking"
 )
 
@@ -29,7 +29,7 @@ func (s *Site) NewTLSChecker(resolver *dns.Resolver) *tlspolicy.Checker {
 }
 
 // checkTLS returns what a domain and our hosts for it have published about TLS.
-func (s *Site) checkTLS(ctx context.Context, resolver *dns.Resolver, domain string) (all []console.DNSRecord) {
+func (s *Site) checkTLS(ctx context.Context, resolver *dns.Resolver, domain string) (all []backend.DNSRecord) {
 	c := s.NewTLSChecker(resolver)
 	hosts := c.FindHosts(ctx, domain)
 	reports := s.checkPolicy(ctx, c, domain, hosts)
@@ -37,7 +37,7 @@ func (s *Site) checkTLS(ctx context.Context, resolver *dns.Resolver, domain stri
 		reports = append(reports, c.CheckHost(ctx, host)...)
 	}
 	for _, r := range append(reports, c.CheckSTARTTLS()...) {
-		out := console.DNSRecord{Purpose: r.Record, Name: r.Name, State: r.State}
+		out := backend.DNSRecord{Purpose: r.Record, Name: r.Name, State: r.State}
 		switch r.Record {
 		case "MTA-STS":
 			out.Type, out.Name = "TXT", "_mta-sts."+r.Name

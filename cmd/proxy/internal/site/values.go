@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"sluice/config"
-	"sluice/console"
 	"sluice/internal/filter/catalog"
 	"sluice/internal/mail/mailaddr"
 	"sluice/internal/stats"
 	"sluice/internal/tenant/group"
 	"sluice/internal/tenant/oidc"
+	"sluice/internal/ui/backend"
 	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
 	"sluice/settings"
@@ -26,7 +26,7 @@ func chosen(words []string) []string {
 	return slices.DeleteFunc(slices.Clone(words), func(w string) bool { return w == "none" })
 }
 
-// TenantOf implements console.Site.
+// TenantOf implements backend.Site.
 func (s *Site) TenantOf(domain string) (tenant string, ok bool) {
 	return vaultmail.Names{Policy: s.Policy()}.TenantOf(domain)
 }
@@ -59,10 +59,10 @@ func (s *Site) written(owner string) (*config.Level, policy.Source) {
 	}
 }
 
-// File implements console.Site.
-func (s *Site) File(owner string) console.Values {
+// File implements backend.Site.
+func (s *Site) File(owner string) backend.Values {
 	file := s.FilePolicy()
-	v := console.Values{Aliases: map[string]string{}}
+	v := backend.Values{Aliases: map[string]string{}}
 	if !strings.ContainsAny(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner) {
 		v.Servers, v.AliasOf = serversOf(file.Route(owner)), file.MainDomain(owner)
 	}
@@ -92,11 +92,11 @@ func (s *Site) File(owner string) console.Values {
 	return v
 }
 
-// InForce implements console.Site.
-func (s *Site) InForce(owner string) console.Values {
+// InForce implements backend.Site.
+func (s *Site) InForce(owner string) backend.Values {
 	in := s.Policy()
 	now := in.InForce(owner)
-	v := console.Values{
+	v := backend.Values{
 		Thresholds: now.Thresholds, SubjectMark: now.SubjectMark, Sensitivity: string(now.Sensitivity), Digest: new(digestsOf(now.Digest)),
 	}
 	v.Language, v.Brand = s.look(owner)
@@ -119,7 +119,7 @@ func serversOf(rt *policy.Route) (all []string) {
 	return all
 }
 
-// Digest implements console.Site. The field To is only set if the owner's own level sets it.
+// Digest implements backend.Site. The field To is only set if the owner's own level sets it.
 func (s *Site) Digest(owner string) settings.Digests {
 	return digestsOf(s.Policy().InForce(owner).Digest)
 }
@@ -129,13 +129,13 @@ func digestsOf(d policy.Digest) settings.Digests {
 	return settings.Digests(d)
 }
 
-// Durable implements console.Site.
+// Durable implements backend.Site.
 func (s *Site) Durable() bool { return len(s.conf().Stores) > 0 }
 
-// Commanded implements console.Site.
-func (s *Site) Commanded() []console.Commanded { return s.Parts.Commanded() }
+// Commanded implements backend.Site.
+func (s *Site) Commanded() []backend.Commanded { return s.Parts.Commanded() }
 
-// Rule implements console.Site.
+// Rule implements backend.Site.
 func (s *Site) Rule(name string) string {
 	return cmp.Or(s.conf().KnownRules.FindText(name), catalog.Find(name).Definition())
 }
@@ -143,7 +143,7 @@ func (s *Site) Rule(name string) string {
 // askWait is how long a mail server may take to answer for a page: 20 s.
 const askWait = 20 * time.Second
 
-// Takes implements console.Site.
+// Takes implements backend.Site.
 func (s *Site) Takes(ctx context.Context, address string, isNew bool) (bool, error) {
 	to, err := policy.ParseMailbox(address)
 	if err != nil {
@@ -184,5 +184,5 @@ func (s *Site) RelaysTo(domain string) bool {
 	return s.Policy().RelayRoute("", domain) != nil
 }
 
-// Status implements console.Site.
-func (s *Site) Status(ctx context.Context) console.Status { return s.Parts.Status(ctx) }
+// Status implements backend.Site.
+func (s *Site) Status(ctx context.Context) backend.Status { return s.Parts.Status(ctx) }
