@@ -78,7 +78,7 @@ func (s *blockingSite) receive(m incoming, to ...string) *tracking.Outcome {
 func (s *blockingSite) rejects(o *tracking.Outcome, address string) bool {
 	p, from := s.Adviser().Policy, o.Origin()
 	to, _ := policy.ParseMailbox(address)
-	c := policy.Case{Route: p.Route(p.Person(to).Domain), Scope: p.Scope(to), Sender: from.Sender, Peer: from.Peer, Author: from.Author, Personal: p.PersonalFor(to, from)}
+	c := policy.Case{Route: p.Route(p.Person(to).Domain), Scope: p.Scope(to), Sender: from.Sender, Peer: from.Peer, Author: from.Author, Personal: p.Personal(to, from)}
 	return p.Decide(&c).Action == policy.Reject
 }
 

@@ -32,7 +32,7 @@ type testFactors struct {
 }
 
 func (f *testFactors) Factors() *factor.Verifier {
-	return &factor.Verifier{Ledger: f.book.People().(factor.Ledger)}
+	return &factor.Verifier{Ledger: f.book.People()}
 }
 func (f *testFactors) Incomplete() bool                      { return f.incomplete }
 func (f *testFactors) FileRequiresFactor(tenant string) bool { return f.file[tenant] }

@@ -41,7 +41,7 @@ func newJudgingSite(t *testing.T) *judgingSite {
 }
 
 func (s *judgingSite) Adviser() remedy.Adviser {
-	p, err := s.w.book.Policy(s.file)
+	p, err := s.w.book.Policy(s.file, nil)
 	if err != nil {
 		s.w.t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func (s *judgingSite) judge(m incoming) (id string, _ policy.Weight) {
 	o := outcome(time.Minute, fmt.Sprintf("4F4HGT0NQ0Y70.%d", s.sent), "", m.path, "ann@school.test")
 	o.Author, o.Proof, o.Peer, o.Auth.SPF = m.author, m.proof, netip.MustParseAddr(m.peer), cmp.Or(s.spf, "pass")
 	p, from, ann := s.Adviser().Policy, o.Origin(), policy.Mailbox{Local: "ann", Domain: "school.test"}
-	c := policy.Case{Scope: p.Scope(ann), Sender: from.Sender, Peer: from.Peer, Author: from.Author, Personal: p.PersonalFor(ann, from)}
+	c := policy.Case{Scope: p.Scope(ann), Sender: from.Sender, Peer: from.Peer, Author: from.Author, Personal: p.Personal(ann, from)}
 	c.Findings = []policy.Finding{{Rule: "learned.score", Score: m.points}}
 	for _, name := range m.rules {
 		r := catalog.Find(name)

@@ -42,7 +42,7 @@ func (s signOutDesk) LastSignOut(address string) tenure.SignOut { return s.ledge
 func newSignOutWorld(t *testing.T) *signOnWorld {
 	w := newSignOnWorld(t)
 	addFactors(w.Console, w.book.Book)
-	ledger, desk := w.book.People().(backend.SignOuts), w.desk.Config
+	ledger, desk := w.book.People(), w.desk.Config
 	desk.Site = signOutDesk{deskSite{w.site}, ledger}
 	w.desk = quarantine.New(desk)
 	w.Desk = w.desk

@@ -8,16 +8,6 @@ import (
 // An address at an alias domain is joined to the same name at the main domain, its main address. It is then like a
 // further address in a list of mailboxes: it is not rewritten, and its Person is that of the main address.
 
-// staffPeople are People who know whom the console has given a role.
-type staffPeople interface {
-	HasRole(m Mailbox) bool
-}
-
-// rememberingPeople are People who know which mailboxes were removed from a tenant's list, and are not to be joined.
-type rememberingPeople interface {
-	StaysApart(tenant string, m Mailbox) bool
-}
-
 // addAliasDomains checks Level.AliasOf, and notes it in the zone of the alias and the resident of the main domain. Call it
 // after joinDomains.
 func (b *builder) addAliasDomains() {
@@ -108,8 +98,7 @@ func (s *Snapshot) Joins(m Mailbox, main string) bool {
 
 // staysApart reports whether an address was a mailbox of its own until it was removed from the list.
 func (s *Snapshot) staysApart(m Mailbox) bool {
-	people, ok := s.people.(rememberingPeople)
-	return ok && people.StaysApart(s.TenantOf(m.Domain), m)
+	return s.ask().StaysApart(s.TenantOf(m.Domain), m)
 }
 
 // hasEntry reports whether an address is an alias, is in a list of mailboxes, or has settings of its own.
@@ -122,7 +111,7 @@ func (s *Snapshot) hasEntry(m Mailbox) bool {
 // would give that role to whoever has the main address.
 func (s *Snapshot) hasRole(m Mailbox) bool {
 	key := string(m.AppendTo(nil))
-	if people, ok := s.people.(staffPeople); s.staff[key] || ok && people.HasRole(m) {
+	if s.staff[key] || s.ask().HasRole(m) {
 		return true
 	}
 	return slices.ContainsFunc(s.aliasesTo(key), func(a *alias) bool { return s.hasRole(a.from) })

@@ -25,7 +25,7 @@ type Case struct {
 	// Recipients are all recipients of the transaction, including those of other Scopes.
 	Recipients []Mailbox
 	Size       int64 // octets of content received so far
-	// Personal is what the recipients' mailbox has decided (Snapshot.PersonalFor).
+	// Personal is what the recipients' mailbox has decided (Snapshot.Personal).
 	Personal Personal
 	// Released: a person has released the message to these recipients (Snapshot.Released).
 	Released bool

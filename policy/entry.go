@@ -6,12 +6,6 @@ import (
 	"github.com/gaissmai/bart"
 )
 
-// seekingPeople are People who let policy see which of a mailbox's entries match.
-type seekingPeople interface {
-	// Compare gives s the entries of a mailbox's own lists.
-	Compare(to Mailbox, s *OriginSought)
-}
-
 // FindEntry returns the entry behind a finding of RuleAllow or RuleBlock, in normal form and with the one network that
 // matches. level is the finding's Detail. It is "" if the recipient's lists of that level no longer say so. Do not log it.
 //
@@ -26,8 +20,8 @@ func (s *Snapshot) FindEntry(to Mailbox, o Origin, rule, level string) string {
 		}
 	}
 	sought := SeekOrigin(o, nil)
-	if people, ok := s.people.(seekingPeople); ok && level == mailboxLevel {
-		people.Compare(s.Person(to), &sought)
+	if level == mailboxLevel {
+		s.ask().Compare(s.Person(to), &sought)
 	}
 	if sc := s.Scope(to); sc != nil {
 		for _, l := range sc.lists {
@@ -58,8 +52,8 @@ func (s *Snapshot) findNaming(to Mailbox, o Origin, rule, level string) (found s
 			found = string(entry)
 		}
 	}
-	if people, ok := s.people.(seekingPeople); ok && level == mailboxLevel {
-		people.Compare(s.Person(to), &sought)
+	if level == mailboxLevel {
+		s.ask().Compare(s.Person(to), &sought)
 	}
 	all := slices.Clone(s.Scope(to).lists)
 	for _, f := range s.Scope(to).forgiveness {

@@ -43,7 +43,7 @@ func TestEntriesMatchAMailingList(t *testing.T) {
 	} {
 		inFile, ofMailbox := site(), site()
 		inFile.Allow, inFile.Block = listOf(t, entriesIn(c.allow)...), listOf(t, entriesIn(c.block)...)
-		ofMailbox.People = textPeople{entriesIn(c.allow), entriesIn(c.block)}
+		ofMailbox.People = textPeople{allow: entriesIn(c.allow), block: entriesIn(c.block)}
 		o, ann := postOf(bo, c.proof, c.unvouched), Mailbox{"ann", "y.test"}
 		rule, other := RuleAllow, RuleBlock
 		if c.want == Blocked {

@@ -19,12 +19,6 @@ type Group struct {
 	Level Level
 }
 
-// groupedPeople are People whose lists of mailboxes name groups.
-type groupedPeople interface {
-	// GroupsOf returns the groups that people and the directory have named for a mailbox, or "".
-	GroupsOf(tenant string, m Mailbox) (byHand, byDirectory string)
-}
-
 // A groupSet has the groups of a tenant, or of the domains without one.
 type groupSet struct {
 	tenant  string
@@ -161,12 +155,10 @@ func (s *Snapshot) findGroup(m Mailbox) (set *groupSet, first *knownGroup) {
 		}
 	}
 	take(find(set.members, m))
-	if people, ok := s.people.(groupedPeople); ok {
-		byHand, byDirectory := people.GroupsOf(set.tenant, m)
-		take(set.byName[byHand])
-		if g := set.byName[byDirectory]; g != nil && g.LDAP != "" {
-			take(g)
-		}
+	byHand, byDirectory := s.ask().GroupsOf(set.tenant, m)
+	take(set.byName[byHand])
+	if g := set.byName[byDirectory]; g != nil && g.LDAP != "" {
+		take(g)
 	}
 	if person, ok := withoutDetail(m); ok && first == nil {
 		return s.findGroup(person)

@@ -61,7 +61,7 @@ func TestGroupIsBetweenDomainAndMailbox(t *testing.T) {
 		t.Error("a group has ended the reach of a postmaster")
 	}
 	found := toMailbox(t, "found@y.test")
-	if v := s.InForce("found@y.test"); v.Digest.At[0] != "07:00" || s.PersonalFor(found, Origin{}).Sensitivity != 0.7 || s.InForce("tom@y.test").Sensitivity != "" {
+	if v := s.InForce("found@y.test"); v.Digest.At[0] != "07:00" || s.Personal(found, Origin{}).Sensitivity != 0.7 || s.InForce("tom@y.test").Sensitivity != "" {
 		t.Errorf("a member has %+v", v)
 	}
 	if got := s.LevelsOf("found@y.test"); !slices.Equal(got[2:], []string{"y.test", "group:school/finance", "found@y.test"}) {

@@ -1,31 +1,10 @@
 package policy
 
-// listedPeople are People who have the tenants' lists of mailboxes, which change while a Snapshot is in
-// force.
-type listedPeople interface {
-	// HasMailboxes reports whether any list may have an address. It takes no lock.
-	HasMailboxes() bool
-	// MailboxOf returns the mailbox of an address in a tenant's list, and whether the list has the address.
-	MailboxOf(tenant string, m Mailbox) (Mailbox, bool)
-	// FurtherAddresses returns those of a mailbox in a tenant's list.
-	FurtherAddresses(tenant string, m Mailbox) []Mailbox
-	// Decides reports whether a tenant's list says who exists at a domain, instead of the server.
-	Decides(tenant, domain string, tenantOf func(domain string) string) bool
-}
-
-// mailboxLists returns the lists, or nil if all are empty.
-func (s *Snapshot) mailboxLists() listedPeople {
-	if lists, ok := s.people.(listedPeople); ok && lists.HasMailboxes() {
-		return lists
-	}
-	return nil
-}
-
 // listedMailbox returns the mailbox of an address that is no alias, and whether its tenant's list has the
 // address. A further address stands alone if its mailbox is an alias, or is no longer in the tenant.
 func (s *Snapshot) listedMailbox(m Mailbox) (mailbox Mailbox, listed bool) {
-	lists := s.mailboxLists()
-	if lists == nil {
+	lists := s.ask()
+	if !lists.HasMailboxes() {
 		return m, false
 	}
 	tenant := s.TenantOf(m.Domain)
@@ -39,7 +18,7 @@ func (s *Snapshot) listedMailbox(m Mailbox) (mailbox Mailbox, listed bool) {
 // sharedScope returns the Scope of an address that is no alias, and would have own. A further address
 // has that of its mailbox, unless it is a postmaster.
 func (s *Snapshot) sharedScope(m Mailbox, own *Scope) *Scope {
-	if s.mailboxLists() == nil || own.postmaster {
+	if !s.ask().HasMailboxes() || own.postmaster {
 		return own
 	}
 	mailbox, listed := s.listedMailbox(m)
@@ -59,8 +38,8 @@ func (s *Snapshot) withFurther(some []*alias, m Mailbox) []*alias {
 	for _, joined := range s.JoinedAddresses(m) {
 		all = append(all, &alias{from: joined, to: m})
 	}
-	lists := s.mailboxLists()
-	if lists == nil {
+	lists := s.ask()
+	if !lists.HasMailboxes() {
 		return all
 	}
 	for _, further := range lists.FurtherAddresses(s.TenantOf(m.Domain), m) {
@@ -87,8 +66,8 @@ func (s *Snapshot) LacksMailbox(to Mailbox) bool {
 	if main := s.MainDomain(to.Domain); main != "" && !s.staysApart(person) && !s.LacksMailbox(Mailbox{to.Local, main}) {
 		return false
 	}
-	lists := s.mailboxLists()
-	if lists == nil || s.incomplete {
+	lists := s.ask()
+	if !lists.HasMailboxes() || s.incomplete {
 		return false
 	}
 	for _, m := range [...]Mailbox{to, person} {

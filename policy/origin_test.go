@@ -65,7 +65,7 @@ func TestListsMatchFrom(t *testing.T) {
 		if got, _ := listed(level, o); got != c.want {
 			t.Errorf("%+v: got %d", c, got)
 		}
-		s := Snapshot{people: textPeople{entriesIn(c.allow), entriesIn(c.block)}}
+		s := Snapshot{people: textPeople{allow: entriesIn(c.allow), block: entriesIn(c.block)}}
 		if got := s.ListedFor(Mailbox{"ann", "y.test"}, o); got != c.want {
 			t.Errorf("%+v: got %d from a mailbox's own lists", c, got)
 		}
@@ -99,12 +99,12 @@ func TestPathThatFailsSPF(t *testing.T) {
 }
 
 // textPeople all have the same lists, as texts.
-type textPeople struct{ allow, block []string }
+type textPeople struct {
+	NoPeople
+	allow, block []string
+}
 
-func (textPeople) Of(_, _ Mailbox, _ netip.Addr) Personal { return Personal{} }
-func (textPeople) Released(Mailbox, string) bool          { return false }
-
-func (p textPeople) OfOrigin(_ Mailbox, o Origin) Personal {
+func (p textPeople) Of(_ Mailbox, o Origin) Personal {
 	s := SeekOrigin(o, nil)
 	p.Compare(Mailbox{}, &s)
 	return Personal{Listing: s.Listing(), Awaits: s.Awaits()}
@@ -118,7 +118,7 @@ func TestWithoutSPFOnlyAnEntryForTheNetworkPutsARejectionOff(t *testing.T) {
 		for i, s := range []*Snapshot{mustNew(t, inFile), mustNew(t, own)} {
 			o := originOf("www@hoster.test", "", Awaited)
 			o.Author.Unvouched = true
-			c := Case{Stage: AtRCPT, Scope: s.Scope(ann), Sender: o.Sender, Peer: o.Peer, Author: o.Author, Personal: s.PersonalFor(ann, o), Findings: []Finding{score("dnsbl.zen", 50)}}
+			c := Case{Stage: AtRCPT, Scope: s.Scope(ann), Sender: o.Sender, Peer: o.Peer, Author: o.Author, Personal: s.Personal(ann, o), Findings: []Finding{score("dnsbl.zen", 50)}}
 			if got := s.Decide(&c).Action; got != want {
 				t.Errorf("%s in list %d: %s", entry, i, got)
 			}
@@ -155,7 +155,7 @@ func TestRejectionWaitsForTheAuthor(t *testing.T) {
 		s := mustNew(t, settings)
 		for proof, want := range map[Proof]Action{Awaited: c.want, Unproven: Reject} {
 			o := originOf("b-17@service.test", "", proof)
-			k := Case{Stage: AtRCPT, Sender: o.Sender, Peer: o.Peer, Author: o.Author, Findings: c.findings, Personal: s.PersonalFor(Mailbox{"ann", "y.test"}, o)}
+			k := Case{Stage: AtRCPT, Sender: o.Sender, Peer: o.Peer, Author: o.Author, Findings: c.findings, Personal: s.Personal(Mailbox{"ann", "y.test"}, o)}
 			if d := s.Decide(&k); d.Action != want {
 				t.Errorf("%s, proof %d: %v, want %v", c.name, proof, d.Action, want)
 			}

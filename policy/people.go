@@ -3,30 +3,59 @@ package policy
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"net/netip"
 	"strings"
 )
 
 // People has the decisions of single mailboxes, which may change while a Snapshot is in force. The
 // methods are called for each recipient while mail waits, so they must be quick.
 type People interface {
-	// Of returns what a mailbox has decided about mail from sender at peer.
-	Of(to, sender Mailbox, peer netip.Addr) Personal
-	// Released reports whether a person has released a held message to a mailbox. hold is the
-	// beginning of the message's key (see HoldKey); the rest is known only at the end of data.
-	Released(to Mailbox, hold string) bool
-}
-
-// OriginPeople are People whose lists are compared with the Author as well.
-type OriginPeople interface {
-	// OfOrigin is People.Of for an Origin without Coauthors.
-	OfOrigin(to Mailbox, o Origin) Personal
-}
-
-// A Chooser is People whose mailboxes choose more than their lists. Snapshot.InForce asks it.
-type Chooser interface {
+	// Of returns what a mailbox has decided about mail of an Origin without Coauthors.
+	Of(to Mailbox, o Origin) Personal
+	// Compare gives s the entries of a mailbox's own lists.
+	Compare(to Mailbox, s *OriginSought)
 	// Chosen returns the sensitivity and the digest that a mailbox has chosen, or zero values.
 	Chosen(Mailbox) (Sensitivity, *Digest)
+	// ReleasedDespite reports whether a person has released a held message to a mailbox, and knew of a rule unless that
+	// is "". hold is the beginning of the message's key (see HoldKey); the rest is known only at the end of data.
+	ReleasedDespite(to Mailbox, hold, rule string) bool
+	// HasRole reports whether the console has given an address a role.
+	HasRole(m Mailbox) bool
+
+	// HasMailboxes reports whether any tenant's list of mailboxes may have an address. It takes no lock.
+	HasMailboxes() bool
+	// MailboxOf returns the mailbox of an address in a tenant's list, and whether the list has the address.
+	MailboxOf(tenant string, m Mailbox) (Mailbox, bool)
+	// FurtherAddresses returns those of a mailbox in a tenant's list.
+	FurtherAddresses(tenant string, m Mailbox) []Mailbox
+	// Decides reports whether a tenant's list says who exists at a domain, instead of the server.
+	Decides(tenant, domain string, tenantOf func(domain string) string) bool
+	// StaysApart reports whether a mailbox was removed from a tenant's list, and is not to be joined.
+	StaysApart(tenant string, m Mailbox) bool
+	// GroupsOf returns the groups that people and the directory have named for a mailbox, or "".
+	GroupsOf(tenant string, m Mailbox) (byHand, byDirectory string)
+}
+
+// NoPeople have decided nothing. They are those of a configuration file alone.
+type NoPeople struct{}
+
+func (NoPeople) Of(Mailbox, Origin) Personal                     { return Personal{} }
+func (NoPeople) Compare(Mailbox, *OriginSought)                  {}
+func (NoPeople) Chosen(Mailbox) (Sensitivity, *Digest)           { return "", nil }
+func (NoPeople) ReleasedDespite(Mailbox, string, string) bool    { return false }
+func (NoPeople) HasRole(Mailbox) bool                            { return false }
+func (NoPeople) HasMailboxes() bool                              { return false }
+func (NoPeople) MailboxOf(_ string, m Mailbox) (Mailbox, bool)   { return m, false }
+func (NoPeople) FurtherAddresses(string, Mailbox) []Mailbox      { return nil }
+func (NoPeople) Decides(_, _ string, _ func(string) string) bool { return false }
+func (NoPeople) StaysApart(string, Mailbox) bool                 { return false }
+func (NoPeople) GroupsOf(string, Mailbox) (string, string)       { return "", "" }
+
+// ask returns the People of s, also if it is the zero Snapshot.
+func (s *Snapshot) ask() People {
+	if s.people == nil {
+		return NoPeople{}
+	}
+	return s.people
 }
 
 // Personal is what one mailbox has decided about the mail of one sender. Zero: nothing.
@@ -51,17 +80,9 @@ func HoldKey(sender, messageID string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// Personal returns what a recipient, as named in RCPT, has decided about mail from sender.
-func (s *Snapshot) Personal(to, sender Mailbox, peer netip.Addr) Personal {
-	return s.PersonalFor(to, Origin{Sender: sender, Peer: peer})
-}
-
-// PersonalFor is Personal for an Origin.
-func (s *Snapshot) PersonalFor(to Mailbox, o Origin) Personal {
-	var p Personal
-	if s.people != nil {
-		p = s.askPeople(s.Person(to), o)
-	}
+// Personal returns what a recipient, as named in RCPT, has decided about mail of an Origin.
+func (s *Snapshot) Personal(to Mailbox, o Origin) Personal {
+	p := s.askPeople(s.Person(to), o)
 	if p.Sensitivity == 0 {
 		p.Sensitivity = s.Scope(to).values.Sensitivity.Factor()
 	}
@@ -73,48 +94,30 @@ func (s *Snapshot) PersonalFor(to Mailbox, o Origin) Personal {
 
 // askPeople returns what a mailbox has decided about mail of an Origin.
 func (s *Snapshot) askPeople(to Mailbox, o Origin) Personal {
-	people, ok := s.people.(OriginPeople)
-	if !ok {
-		return s.people.Of(to, o.Sender, o.Peer)
-	}
 	for _, m := range o.Coauthors {
-		if p := people.OfOrigin(to, o.withAuthor(m)); p.Listing == Blocked {
+		if p := s.ask().Of(to, o.withAuthor(m)); p.Listing == Blocked {
 			return p
 		}
 	}
 	o.Coauthors = nil
-	return people.OfOrigin(to, o)
+	return s.ask().Of(to, o)
 }
 
 // ListedFor returns what all lists of a recipient, his own included, say about an Origin.
 func (s *Snapshot) ListedFor(to Mailbox, o Origin) Listing {
-	c := Case{Sender: o.Sender, Peer: o.Peer, Author: o.Author, Coauthors: o.Coauthors, Personal: s.PersonalFor(to, o)}
+	c := Case{Sender: o.Sender, Peer: o.Peer, Author: o.Author, Coauthors: o.Coauthors, Personal: s.Personal(to, o)}
 	return c.listing(s.Scope(to))
 }
 
 // Released reports whether a person has released a message to a recipient, as named in RCPT, or to
 // the mailbox that gets its mail. hold is as in People.
-func (s *Snapshot) Released(to Mailbox, hold string) bool {
-	if s.people == nil {
-		return false
-	}
-	person := s.Person(to)
-	return s.people.Released(person, hold) || person != to && s.people.Released(to, hold)
-}
+func (s *Snapshot) Released(to Mailbox, hold string) bool { return s.ReleasedDespite(to, hold, "") }
 
 // ReleasedDespite is Released for a message in which a virus scanner has made a finding: whoever released it must
-// have known of that rule. People that cannot tell are taken to have known.
+// have known of that rule.
 func (s *Snapshot) ReleasedDespite(to Mailbox, hold, rule string) bool {
-	people, ok := s.people.(informedPeople)
-	if !ok {
-		return s.Released(to, hold)
-	}
-	return people.ReleasedDespite(s.Person(to), hold, rule) || people.ReleasedDespite(to, hold, rule)
-}
-
-// informedPeople remember what virus scanners had found at a release.
-type informedPeople interface {
-	ReleasedDespite(to Mailbox, hold, rule string) bool
+	person := s.Person(to)
+	return s.ask().ReleasedDespite(person, hold, rule) || person != to && s.ask().ReleasedDespite(to, hold, rule)
 }
 
 // Person returns the mailbox whose decisions apply to a recipient, as named in RCPT. For an alias

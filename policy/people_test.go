@@ -2,19 +2,21 @@ package policy
 
 import (
 	"math"
-	"net/netip"
 	"testing"
 )
 
 // household has the decisions of two mailboxes, by name in lower case.
 type household struct {
+	NoPeople
 	decided  map[string]Personal
 	released map[string]string
 }
 
-func (h household) Of(to, _ Mailbox, _ netip.Addr) Personal { return h.decided[keyOf(to)] }
-func (h household) Released(to Mailbox, hold string) bool   { return h.released[keyOf(to)] == hold }
-func keyOf(m Mailbox) string                                { key, _ := m.appendKey(nil); return string(key) }
+func (h household) Of(to Mailbox, _ Origin) Personal { return h.decided[keyOf(to)] }
+func (h household) ReleasedDespite(to Mailbox, hold, _ string) bool {
+	return h.released[keyOf(to)] == hold
+}
+func keyOf(m Mailbox) string { key, _ := m.appendKey(nil); return string(key) }
 func toMailbox(t *testing.T, text string) (m Mailbox) {
 	t.Helper()
 	m, err := ParseMailbox(text)
@@ -55,7 +57,7 @@ func TestPerson(t *testing.T) {
 		if c.person == "ann@y.test" {
 			want.Listing = Blocked
 		}
-		if got := s.Personal(to, Mailbox{}, netip.Addr{}); got != want {
+		if got := s.Personal(to, Origin{}); got != want {
 			t.Errorf("%s has decided %+v, want %+v", c.to, got, want)
 		}
 		if got := s.Released(to, "K"); got != (c.person == "ann@y.test") {

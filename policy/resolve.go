@@ -130,8 +130,8 @@ func (s *Snapshot) InForce(owner string) Values {
 	if !own {
 		v.Digest.lay(nil)
 	}
-	if chooser, ok := s.people.(Chooser); ok && err == nil && !strings.HasPrefix(owner, TenantOwner) {
-		sensitivity, digest := chooser.Chosen(m)
+	if err == nil && !strings.HasPrefix(owner, TenantOwner) {
+		sensitivity, digest := s.ask().Chosen(m)
 		v.Sensitivity = cmp.Or(sensitivity, v.Sensitivity)
 		if digest != nil { // it replaces that of the mailbox's Level, like an edit
 			if !isMember {

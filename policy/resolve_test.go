@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"net/netip"
 	"reflect"
 	"slices"
 	"testing"
@@ -137,7 +136,7 @@ func TestInForce(t *testing.T) {
 }
 
 // chooser is People where only Ann has chosen something.
-type chooser struct{ People }
+type chooser struct{ NoPeople }
 
 func (chooser) Chosen(m Mailbox) (Sensitivity, *Digest) {
 	if m.Local != "ann" {
@@ -155,7 +154,7 @@ func TestDigestsAndSensitivity(t *testing.T) {
 			"ann@z.test": {Digest: &Digest{Zone: "Asia/Tokyo", To: "bob@z.test"}}, "office@y.test": {Digest: &Digest{To: "bob@y.test"}},
 		},
 	}
-	if got := mustNew(t, settings).Personal(Mailbox{"bob", "z.test"}, Mailbox{}, netip.Addr{}).Sensitivity; got != 0.7 {
+	if got := mustNew(t, settings).Personal(Mailbox{"bob", "z.test"}, Origin{}).Sensitivity; got != 0.7 {
 		t.Errorf("mail for a strict domain is judged with the factor %v", got)
 	}
 	settings.People = chooser{}

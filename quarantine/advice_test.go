@@ -38,7 +38,7 @@ func TestAllowIsOfferedOnlyIfPolicyHeedsIt(t *testing.T) {
 		}
 		file := policy.Settings{Routes: []policy.Route{{Name: "school", Domains: []string{"school.test"}, MX: true}}}
 		file.Rules = map[string]policy.RuleSetting{policy.RuleAllow: {Off: &c.isOff}}
-		p, err := w.book.Policy(file)
+		p, err := w.book.Policy(file, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

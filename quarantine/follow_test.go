@@ -55,9 +55,7 @@ func TestOnlyStaffReleaseAVirusThatWasFoundSince(t *testing.T) {
 		o.Rule, o.Findings, o.To[0].Weight.Least = rule, []tracking.Finding{{Rule: rule}}, policy.Quarantine
 	})
 	d := w.desk("pod-1")
-	people := w.book.People().(interface {
-		ReleasedDespite(policy.Mailbox, string, string) bool
-	})
+	people := w.book.People()
 	to, _ := policy.ParseMailbox(ann)
 	for _, isStaff := range []bool{false, true} {
 		a, err := d.Decide(t.Context(), Person{Staff: isStaff}, ann, id, settings.Release, Options{DespiteVirus: true})

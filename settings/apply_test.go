@@ -46,7 +46,7 @@ func decide(s *policy.Snapshot, to string, score float64) policy.Disposition {
 
 func TestPolicy(t *testing.T) {
 	b := Open(Config{})
-	if _, err := b.Policy(file()); err != nil {
+	if _, err := b.Policy(file(), nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []Change{
@@ -67,7 +67,7 @@ func TestPolicy(t *testing.T) {
 	}
 	before := fmt.Sprint(file())
 	settings := file()
-	s, err := b.Policy(settings)
+	s, err := b.Policy(settings, nil)
 	if err != nil || len(b.Problems()) > 0 {
 		t.Fatal(err, b.Problems())
 	}
@@ -123,7 +123,7 @@ func TestPolicy(t *testing.T) {
 // force, and the others are reported.
 func TestFileChanges(t *testing.T) {
 	b := Open(Config{})
-	b.Policy(file())
+	b.Policy(file(), nil)
 	for i, c := range []Change{
 		{Owner: "tenant:school", Kind: Threshold, Name: "reject", Value: "11"},
 		{Owner: "other.test", Kind: Alias, Name: "a@other.test", Value: "ann@school.test"},
@@ -138,7 +138,7 @@ func TestFileChanges(t *testing.T) {
 	changed.Routes[0].Domains = []string{"school2.test"} // so nobody takes mail for ann@school.test
 	changed.Tenants = nil
 	changed.Thresholds.Quarantine = points(12) // above the tenant's
-	s, err := b.Policy(changed)
+	s, err := b.Policy(changed, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,18 +158,18 @@ func TestFileChanges(t *testing.T) {
 	// A customer leaves: nobody needs to hear of what he had set.
 	changed.Routes = changed.Routes[1:]
 	changed.Routes[0].Domains = []string{"new.test"}
-	if _, err := b.Policy(changed); err != nil || len(b.Problems()) != 0 {
+	if _, err := b.Policy(changed, nil); err != nil || len(b.Problems()) != 0 {
 		t.Errorf("%v, problems: %v", err, b.Problems())
 	}
 	changed.Routes[0].Servers = nil
-	if _, err := b.Policy(changed); err == nil {
+	if _, err := b.Policy(changed, nil); err == nil {
 		t.Error("an error of the file itself is hidden")
 	}
 }
 
 func TestPutAgreesWithTheFile(t *testing.T) {
 	b := Open(Config{})
-	b.Policy(file())
+	b.Policy(file(), nil)
 	err := b.Put(t.Context(), "it", Change{Owner: "school.test", Kind: Threshold, Name: "reject", Value: "8"})
 	if err == nil || err.Error() != "value: below thresholds.quarantine" {
 		t.Errorf("thresholds in the wrong order: %v", err)
@@ -187,7 +187,7 @@ func TestPutAgreesWithTheFile(t *testing.T) {
 
 func TestPeople(t *testing.T) {
 	b := Open(Config{})
-	people, err := b.Policy(file())
+	people, err := b.Policy(file(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -216,7 +216,7 @@ func TestPeople(t *testing.T) {
 		{"gone@z.test", "198.51.100.1", policy.Unlisted},
 	} {
 		m, _ := policy.ParseMailbox(c.sender)
-		if got := people.Personal(ann, m, netip.MustParseAddr(c.peer)); got.Listing != c.want || got.Sensitivity != 0.7 {
+		if got := people.Personal(ann, policy.Origin{Sender: m, Peer: netip.MustParseAddr(c.peer)}); got.Listing != c.want || got.Sensitivity != 0.7 {
 			t.Errorf("%s from %s: %+v, want %d", c.sender, c.peer, got, c.want)
 		}
 	}
@@ -224,7 +224,7 @@ func TestPeople(t *testing.T) {
 		t.Error("released is not what Ann has released")
 	}
 	// The file names bob+x, so this is another mailbox than bob.
-	if got := people.Personal(policy.Mailbox{Local: "bob+x", Domain: "school.test"}, policy.Mailbox{Local: "a", Domain: "y.test"}, netip.Addr{}); got.Listing != policy.Unlisted {
+	if got := people.Personal(policy.Mailbox{Local: "bob+x", Domain: "school.test"}, policy.Origin{Sender: policy.Mailbox{Local: "a", Domain: "y.test"}}); got.Listing != policy.Unlisted {
 		t.Errorf("bob+x has Bob's list: %+v", got)
 	}
 }

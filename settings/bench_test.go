@@ -86,7 +86,7 @@ func BenchmarkStartAfterImport(b *testing.B) {
 			if err := book.journals[0].keepUp(b.Context()); err != nil {
 				b.Fatal(err)
 			}
-			if in, err := book.Policy(provider); err != nil || in.Route("t69999.test") == nil {
+			if in, err := book.Policy(provider, nil); err != nil || in.Route("t69999.test") == nil {
 				b.Fatal("a tenant is missing: ", err)
 			}
 		}
@@ -124,9 +124,9 @@ func BenchmarkLookUp(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		i++
-		people.Of(to[i%1000], sender, peer)
+		people.Of(to[i%1000], policy.Origin{Sender: sender, Peer: peer})
 	}
-	if people.Of(to[0], sender, peer).Listing != policy.Blocked {
+	if people.Of(to[0], policy.Origin{Sender: sender, Peer: peer}).Listing != policy.Blocked {
 		b.Error("the sender is not on the list")
 	}
 }
@@ -149,7 +149,7 @@ func BenchmarkTenants(b *testing.B) {
 		name := fmt.Sprint("t", i)
 		receive(append(newTenant(name, name+".test"), Change{Owner: "tenant:" + name, Kind: Admin, Name: "it@" + name + ".test", Value: yes})...)
 	}
-	_, err := book.Policy(provider)
+	_, err := book.Policy(provider, nil)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -380,7 +380,7 @@ func TestStoreStaysSmall(t *testing.T) {
 func TestExpiry(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		p := newWorld(t).grow(1)[0]
-		p.Policy(file())
+		p.Policy(file(), nil)
 		c := allow("school.test", "y.test")
 		c.Until = time.Now().Add(time.Hour)
 		if err := p.Put(t.Context(), "it", c); err != nil {
@@ -390,7 +390,7 @@ func TestExpiry(t *testing.T) {
 		if p.changed.Load() != 1 {
 			t.Errorf("told %d times of a change", p.changed.Load())
 		}
-		p.Policy(file())
+		p.Policy(file(), nil)
 		time.Sleep(59 * time.Minute)
 		if p.changed.Load() != 1 {
 			t.Error("told of a change too early")

@@ -317,7 +317,7 @@ func namesOf(name string, d *deed) []formerName {
 }
 
 // TenureOf implements tenure.Ledger.
-func (p people) TenureOf(tenant, owner string) (t tenure.Tenure) {
+func (p People) TenureOf(tenant, owner string) (t tenure.Tenure) {
 	own, _ := p.tenantDeed(tenant)
 	for _, n := range namesOf(tenant, own) {
 		p.addSpans(&t, n)
@@ -391,7 +391,7 @@ func (b *Book) hasRemoved(tenant, address string) bool {
 }
 
 // Stamp implements tenure.Ledger.
-func (p people) Stamp(tenant, mailbox string) (s tenure.Stamp) {
+func (p People) Stamp(tenant, mailbox string) (s tenure.Stamp) {
 	if d := p.deeds.of(policy.TenantOwner + tenant); d != nil {
 		s.Tenant = d.now().Number
 	}

@@ -170,7 +170,7 @@ func (b *Book) findAsked(tenant, address string, d *deed, i int) string {
 func (q doubt) id(address string) string { return fmt.Sprint(q.At, ":", address) }
 
 // ListQuestions implements tenure.Questions.
-func (p people) ListQuestions(answered bool) (all []tenure.Question) {
+func (p People) ListQuestions(answered bool) (all []tenure.Question) {
 	in, since := p.inForce.Load(), horizon(p.now())
 	if in == nil {
 		return nil

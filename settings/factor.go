@@ -16,8 +16,6 @@ const (
 	attemptNumber = 86
 )
 
-var _ factor.Ledger = people{}
-
 func checkSecondFactor(_, name, value string) (string, string, error) {
 	if value == factor.Optional { // no record can lift what the file requires
 		value = ""
@@ -33,7 +31,7 @@ func checkAuthenticator(_, name, value string) (string, string, error) {
 }
 
 // Authenticator implements factor.Ledger. It does not follow aliases.
-func (p people) Authenticator(mailbox string) (text string, changed int64) {
+func (p People) Authenticator(mailbox string) (text string, changed int64) {
 	r, _ := p.single(mailbox, authenticatorNumber)
 	if since := p.cutOf(mailbox); r.version.time < since {
 		return "", since
@@ -46,7 +44,7 @@ func (p people) Authenticator(mailbox string) (text string, changed int64) {
 func attemptsOwner(id string) string { return id + ".authenticator.invalid" }
 
 // Attempts implements factor.Ledger.
-func (p people) Attempts(id string) (all []factor.Attempt) {
+func (p People) Attempts(id string) (all []factor.Attempt) {
 	owner := attemptsOwner(id)
 	for _, r := range recordsOf(&p.memory, owner).standing(owner, attemptNumber, p.now().UnixMicro()) {
 		a := factor.Attempt{ID: r.Name}
@@ -57,7 +55,7 @@ func (p people) Attempts(id string) (all []factor.Attempt) {
 }
 
 // AddAttempt implements factor.Ledger. More than half of the stores must confirm it.
-func (p people) AddAttempt(ctx context.Context, id string, a factor.Attempt) error {
+func (p People) AddAttempt(ctx context.Context, id string, a factor.Attempt) error {
 	value, err := json.Marshal(a)
 	if err != nil {
 		return err
@@ -72,7 +70,7 @@ func (p people) AddAttempt(ctx context.Context, id string, a factor.Attempt) err
 }
 
 // CatchUp implements factor.Ledger. It reads at least half of the stores, of which one has each attempt.
-func (p people) CatchUp(ctx context.Context) (failed error) {
+func (p People) CatchUp(ctx context.Context) (failed error) {
 	ctx, cancel := context.WithTimeout(ctx, saveTime)
 	defer cancel()
 	results := make(chan error, len(p.journals)) // room for all: a late one can still exit

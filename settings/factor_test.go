@@ -30,7 +30,7 @@ func enrolAtPartedPods(t *testing.T, n int, stores ...store.Store) (pods []*fact
 	for range n {
 		b = Open(Config{Stores: stores, Keys: seal.New([]byte("secret"))})
 		t.Cleanup(run(t, b))
-		pods = append(pods, &factor.Verifier{Ledger: people{b}})
+		pods = append(pods, &factor.Verifier{Ledger: b.People()})
 	}
 	synctest.Wait()
 	a, recovery, _ := factor.Enrol(enrolled, appSecret, appCode(), time.Now())
@@ -107,7 +107,7 @@ func TestCodesNeedMostStores(t *testing.T) {
 
 func TestSpentRecoveryCodesAreNeverForgotten(t *testing.T) {
 	now := time.Now()
-	p := people{Open(Config{Now: func() time.Time { return now }})}
+	p := People{Open(Config{Now: func() time.Time { return now }})}
 	for _, a := range []factor.Attempt{{ID: "a", Time: now}, {ID: "b", Time: now, Step: 7}, {ID: "c", Time: now, Recovery: 3}} {
 		if err := p.AddAttempt(t.Context(), "id", a); err != nil {
 			t.Fatal(err)

@@ -48,7 +48,7 @@ type following struct {
 }
 
 // FollowFile implements tenure.Ledger.
-func (p people) FollowFile(ctx context.Context) []tenure.Passage {
+func (p People) FollowFile(ctx context.Context) []tenure.Passage {
 	f := &following{
 		clearing: p.newClearing(), file: p.file.Load(), in: p.inForce.Load(), before: p.deeds.all(),
 		names: map[string]string{}, held: map[string][]string{}, holders: map[string]string{}, renamed: map[string]bool{},

@@ -41,7 +41,7 @@ func (b *Book) groupChanges(plan *lists.Plan) (all []checked) {
 }
 
 // GroupsOf lets policy ask the lists of mailboxes.
-func (p people) GroupsOf(tenant string, m policy.Mailbox) (byHand, byDirectory string) {
+func (p People) GroupsOf(tenant string, m policy.Mailbox) (byHand, byDirectory string) {
 	return p.lists.GroupsOf(tenant, m)
 }
 

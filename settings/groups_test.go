@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"sluice/internal/parse/banlist"
-	"sluice/internal/tenant/tenure"
 	"sluice/policy"
 )
 
@@ -17,10 +16,10 @@ func TestGroupFollowsItsTenant(t *testing.T) {
 			Routes:  []policy.Route{{Tenant: tenant, Domains: []string{domain}, Servers: []policy.Server{{Address: "mx.test:25"}}}},
 			Tenants: []policy.Tenant{{Name: tenant, Level: policy.Level{Groups: []policy.Group{{Name: "finance", Members: []string{"ann@" + domain}}}}}},
 		}
-		if _, err := b.Policy(file); err != nil {
+		if _, err := b.Policy(file, nil); err != nil {
 			t.Fatal(err)
 		}
-		b.People().(tenure.Ledger).FollowFile(t.Context())
+		b.People().FollowFile(t.Context())
 		return len(b.Renew().Scope(policy.Mailbox{Local: "ann", Domain: domain}).Banned())
 	}
 	load("school", "a.test")

@@ -10,7 +10,7 @@ import (
 )
 
 // ListHolders implements tenure.Ledger.
-func (p people) ListHolders(name string) (all []tenure.Holder) {
+func (p People) ListHolders(name string) (all []tenure.Holder) {
 	deeds := p.deeds.all()
 	maps.DeleteFunc(deeds, func(owner string, _ *deed) bool {
 		return !strings.HasPrefix(owner, policy.TenantOwner) || owner == policy.Everybody

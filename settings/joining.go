@@ -14,7 +14,7 @@ import (
 
 // ForeseeJoins returns the addresses that some changes would join or part in passing. It saves nothing. For changes that
 // Put refuses, it returns nothing.
-func (p people) ForeseeJoins(changes []Change) []routing.Join {
+func (p People) ForeseeJoins(changes []Change) []routing.Join {
 	before := p.inForce.Load()
 	if before == nil || !slices.ContainsFunc(changes, func(c Change) bool { return mayJoin(before, c) }) {
 		return nil
@@ -26,7 +26,7 @@ func (p people) ForeseeJoins(changes []Change) []routing.Join {
 	all = slices.Concat(p.clearBelow(all, true))
 	all = slices.DeleteFunc(all, func(c checked) bool { return c.needless || c.kind == deedKind })
 	slices.SortFunc(all, checked.compare)
-	planned := plannedPeople{people: p, changes: all, appointed: map[string]bool{}}
+	planned := plannedPeople{People: p, changes: all, appointed: map[string]bool{}}
 	var named []string
 	var apart []routing.Join
 	for _, c := range all {
@@ -59,7 +59,7 @@ func mayJoin(in *policy.Snapshot, c Change) bool {
 }
 
 // listRemoved returns the mailboxes of a domain that were removed from the list, and so are not joined to main, sorted.
-func (p people) listRemoved(in *policy.Snapshot, domain, main string) (all []routing.Join) {
+func (p People) listRemoved(in *policy.Snapshot, domain, main string) (all []routing.Join) {
 	for _, address := range slices.Compact(slices.Sorted(slices.Values(p.ownersWithin([]string{domain})))) {
 		if m := parseMailbox(address); p.StaysApart(in.TenantOf(domain), m) && in.Person(m) == m {
 			all = append(all, routing.Join{Step: routing.StaysApart, Address: address, Mailbox: string(policy.Mailbox{Local: m.Local, Domain: main}.AppendAddress(nil))})
@@ -69,12 +69,12 @@ func (p people) listRemoved(in *policy.Snapshot, domain, main string) (all []rou
 }
 
 // ForeseeListJoins is ForeseeJoins for a change of a list of mailboxes.
-func (p people) ForeseeListJoins(plan *lists.Plan) []routing.Join {
+func (p People) ForeseeListJoins(plan *lists.Plan) []routing.Join {
 	in := p.inForce.Load()
 	if in == nil || !in.HasAliasDomains() {
 		return nil
 	}
-	planned := plannedPeople{people: p, effects: map[policy.Mailbox]lists.Effect{}}
+	planned := plannedPeople{People: p, effects: map[policy.Mailbox]lists.Effect{}}
 	var named []string
 	for _, e := range plan.Effects {
 		planned.effects[parseMailbox(e.Address)] = e
@@ -85,7 +85,7 @@ func (p people) ForeseeListJoins(plan *lists.Plan) []routing.Join {
 
 // plannedPeople answer what Policy.Joins asks as if some changes, or the effects of a plan, were saved.
 type plannedPeople struct {
-	people
+	People
 	changes   []checked       // sorted
 	appointed map[string]bool // the addresses to which they give a role
 	effects   map[policy.Mailbox]lists.Effect
@@ -141,13 +141,13 @@ func (p plannedPeople) HasRole(m policy.Mailbox) bool {
 	return p.appointed[address] || slices.ContainsFunc(p.listRoles(address), stays)
 }
 
-func (p plannedPeople) HasMailboxes() bool { return len(p.effects) > 0 || p.people.HasMailboxes() }
+func (p plannedPeople) HasMailboxes() bool { return len(p.effects) > 0 || p.People.HasMailboxes() }
 
 func (p plannedPeople) MailboxOf(tenant string, m policy.Mailbox) (policy.Mailbox, bool) {
 	e, isChanged := p.effects[m]
 	switch {
 	case !isChanged:
-		return p.people.MailboxOf(tenant, m)
+		return p.People.MailboxOf(tenant, m)
 	case e.After.Of != "":
 		return parseMailbox(e.After.Of), true
 	}
@@ -158,7 +158,7 @@ func (p plannedPeople) StaysApart(tenant string, m policy.Mailbox) bool {
 	if _, isChanged := p.effects[m]; isChanged {
 		return p.removesMailbox(m)
 	}
-	return p.people.StaysApart(tenant, m)
+	return p.People.StaysApart(tenant, m)
 }
 
 func (p plannedPeople) removesMailbox(m policy.Mailbox) bool {

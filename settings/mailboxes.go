@@ -211,17 +211,17 @@ func describePlan(plan *lists.Plan) map[string]string {
 
 // The methods below let policy ask the lists.
 
-func (p people) HasMailboxes() bool { return p.lists.Used() }
+func (p People) HasMailboxes() bool { return p.lists.Used() }
 
-func (p people) MailboxOf(tenant string, m policy.Mailbox) (policy.Mailbox, bool) {
+func (p People) MailboxOf(tenant string, m policy.Mailbox) (policy.Mailbox, bool) {
 	return p.lists.MailboxOf(tenant, m)
 }
 
-func (p people) FurtherAddresses(tenant string, m policy.Mailbox) []policy.Mailbox {
+func (p People) FurtherAddresses(tenant string, m policy.Mailbox) []policy.Mailbox {
 	return p.lists.FurtherAddresses(tenant, m)
 }
 
-func (p people) Decides(tenant, domain string, tenantOf func(string) string) bool {
+func (p People) Decides(tenant, domain string, tenantOf func(string) string) bool {
 	return p.lists.Decides(tenant, domain, tenantOf)
 }
 

@@ -37,7 +37,7 @@ func TestMailboxesInPolicy(t *testing.T) {
 		Tenants:   []policy.Tenant{{Name: "school", Domains: []string{"school.test", "annex.test"}, Level: policy.Level{Contact: "help@school.test"}}},
 		Mailboxes: map[string]policy.Level{"ann@school.test": {Thresholds: policy.Thresholds{Reject: &reject}}},
 		Aliases:   map[string]string{"info@school.test": "a.smith@annex.test", "old@school.test": "tom@firm.test"},
-	})
+	}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +175,7 @@ func TestALoanOfAnyLengthEndsWithAQuestion(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			start, entries := (people{b}).TenureOf("school", ann).FindStart(), b.Of(ann, Block)
+			start, entries := b.People().TenureOf("school", ann).FindStart(), b.Of(ann, Block)
 			if isSame := answer == tenure.Same; (start.Number == 0) != isSame || (len(entries) == 1) != isSame {
 				t.Errorf("after %v and the answer %q her mail begins at %+v, and she has %v", loan, answer, start, entries)
 			}

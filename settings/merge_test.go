@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
-	"net/netip"
 	"slices"
 	"testing"
 	"time"
@@ -140,9 +139,9 @@ func use(t *testing.T, records batch) {
 		}
 	}
 	ann := policy.Mailbox{Local: "ann", Domain: "school.test"}
-	b.People().Of(ann, ann, netip.Addr{})
-	b.People().Released(ann, "k")
-	if _, err := b.Policy(file()); err != nil {
+	b.People().Of(ann, policy.Origin{Sender: ann})
+	b.People().ReleasedDespite(ann, "k", "")
+	if _, err := b.Policy(file(), nil); err != nil {
 		t.Errorf("records spoil the file's settings: %v", err)
 	}
 	b.Problems()

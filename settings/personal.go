@@ -4,26 +4,21 @@ import (
 	"bytes"
 	"encoding/json"
 	"iter"
-	"net/netip"
 	"slices"
 
 	"sluice/policy"
 )
 
-// People returns the interface by which policy reads a recipient's own settings for each message.
-func (b *Book) People() policy.People { return people{b} }
+// People are the part of a Book that answers about single mailboxes and their holders. They implement policy.People,
+// tenure.Ledger and factor.Ledger.
+type People struct{ *Book }
 
-// people implements policy.People.
-type people struct{ *Book }
+// People returns those of b.
+func (b *Book) People() People { return People{b} }
 
 // Of returns what a mailbox's own lists say about a sender, and its sensitivity. It reads the
 // mailbox's records: 20 entries take some microseconds.
-func (p people) Of(to, sender policy.Mailbox, peer netip.Addr) policy.Personal {
-	return p.OfOrigin(to, policy.Origin{Sender: sender, Peer: peer})
-}
-
-// OfOrigin implements policy.OriginPeople.
-func (p people) OfOrigin(to policy.Mailbox, o policy.Origin) (decided policy.Personal) {
+func (p People) Of(to policy.Mailbox, o policy.Origin) (decided policy.Personal) {
 	records, joined := p.recordsOf(to), p.listJoined(to)
 	if r, _ := records.next(); r.raw == nil && joined == nil {
 		return decided
@@ -37,19 +32,19 @@ func (p people) OfOrigin(to policy.Mailbox, o policy.Origin) (decided policy.Per
 }
 
 // Compare is for policy.Snapshot.FindEntry.
-func (p people) Compare(to policy.Mailbox, sought *policy.OriginSought) {
+func (p People) Compare(to policy.Mailbox, sought *policy.OriginSought) {
 	p.compare(p.recordsOf(to), 0, sought)
 	p.compareJoined(p.listJoined(to), sought)
 }
 
-func (p people) compareJoined(joined []joinedOwner, sought *policy.OriginSought) {
+func (p People) compareJoined(joined []joinedOwner, sought *policy.OriginSought) {
 	for _, j := range joined {
 		p.compare(recordsOf(&p.memory, j.address), j.since, sought)
 	}
 }
 
 // compare gives sought the entries among a mailbox's records from a time on. It returns the sensitivity, whose record follows them.
-func (p people) compare(records packed, since int64, sought *policy.OriginSought) (sensitivity float64) {
+func (p People) compare(records packed, since int64, sought *policy.OriginSought) (sensitivity float64) {
 	now := p.now().UnixMicro()
 	for r, rest := records.next(); r.raw != nil && r.kind <= sensitivityNumber; r, rest = rest.next() {
 		switch {
@@ -67,7 +62,7 @@ func (p people) compare(records packed, since int64, sought *policy.OriginSought
 
 // OwnersNear yields at least those owners with records that are below a tenant or a domain, in any order. It may
 // repeat one. It is for package remedy.
-func (p people) OwnersNear(above string) iter.Seq[string] {
+func (p People) OwnersNear(above string) iter.Seq[string] {
 	if some := p.ownersWithin([]string{above}); some != nil {
 		return slices.Values(some)
 	}
@@ -82,8 +77,8 @@ func (p people) OwnersNear(above string) iter.Seq[string] {
 	}
 }
 
-// Chosen implements policy.Chooser.
-func (p people) Chosen(m policy.Mailbox) (sensitivity policy.Sensitivity, digest *policy.Digest) {
+// Chosen implements policy.People.
+func (p People) Chosen(m policy.Mailbox) (sensitivity policy.Sensitivity, digest *policy.Digest) {
 	now := p.now().UnixMicro()
 	for r, rest := p.recordsOf(m).next(); r.raw != nil && r.kind <= digestNumber; r, rest = rest.next() {
 		switch {
@@ -106,12 +101,8 @@ func digestIn(r record) *policy.Digest {
 	return (*policy.Digest)(&d)
 }
 
-// Released reports whether somebody has released a held message to a mailbox. hold is the
-// beginning of the message's key.
-func (p people) Released(to policy.Mailbox, hold string) bool { return p.ReleasedDespite(to, hold, "") }
-
-// ReleasedDespite is Released for a release whose value names a rule.
-func (p people) ReleasedDespite(to policy.Mailbox, hold, rule string) bool {
+// ReleasedDespite implements policy.People. The value of a release names the rules that were known.
+func (p People) ReleasedDespite(to policy.Mailbox, hold, rule string) bool {
 	now := p.now().UnixMicro()
 	for r, rest := p.recordsOf(to).next(); r.raw != nil && r.kind <= releaseNumber && hold != ""; r, rest = rest.next() {
 		if r.kind == releaseNumber && bytes.HasPrefix(r.name, []byte(hold)) && bytes.Contains(r.value, []byte(rule)) && r.holds(now) {
@@ -121,7 +112,7 @@ func (p people) ReleasedDespite(to policy.Mailbox, hold, rule string) bool {
 	return false
 }
 
-func (p people) recordsOf(m policy.Mailbox) packed {
+func (p People) recordsOf(m policy.Mailbox) packed {
 	var space [policy.AddressSpace]byte
 	return recordsOf(&p.memory, m.AppendAddress(space[:0]))
 }

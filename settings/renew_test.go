@@ -135,7 +135,7 @@ func TestRenewEqualsPolicy(t *testing.T) {
 	for seed := range uint64(24) {
 		chance, settings := rand.New(rand.NewPCG(seed, 1)), providerFile(seed%4 == 0)
 		b := Open(Config{})
-		last, err := b.Policy(settings)
+		last, err := b.Policy(settings, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -180,7 +180,7 @@ func TestRenewEqualsPolicy(t *testing.T) {
 func TestProvisionedDomainsGetRoutes(t *testing.T) {
 	now := time.Now()
 	b := Open(Config{Now: func() time.Time { return now }})
-	first, _ := b.Policy(providerFile(false))
+	first, _ := b.Policy(providerFile(false), nil)
 	put := func(changes ...Change) *policy.Snapshot {
 		t.Helper()
 		if err := b.Put(t.Context(), "it", changes...); err != nil {
@@ -226,7 +226,7 @@ func TestPolicyFromEqualsPolicy(t *testing.T) {
 		shares := live == file.Live
 		file := file
 		file.Live = live
-		s, err := b.PolicyFrom(file, built)
+		s, err := b.Policy(file, built)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -238,7 +238,7 @@ func TestPolicyFromEqualsPolicy(t *testing.T) {
 		if next.Incomplete() || next.Soft(nil, nil) || next.Routes()[0] != s.Routes()[0] {
 			t.Errorf("after it is read: incomplete %t, soft %t, or it was built again", next.Incomplete(), next.Soft(nil, nil))
 		}
-		if whole, err := b.Policy(file); err != nil || !maps.Equal(answers(next), answers(whole)) {
+		if whole, err := b.Policy(file, nil); err != nil || !maps.Equal(answers(next), answers(whole)) {
 			t.Errorf("the answers differ from those of Policy: %v", err)
 		}
 	}
@@ -260,12 +260,12 @@ func TestPolicyFromKeepsTenantsWithoutRecords(t *testing.T) {
 		for range 1 + chance.IntN(8) {
 			_ = b.Put(t.Context(), "it", randomChange(chance)) // without a file, nothing contradicts
 		}
-		s, err := b.PolicyFrom(file, built)
+		s, err := b.Policy(file, built)
 		if err != nil {
 			t.Fatal(err)
 		}
 		problems := fmt.Sprint(b.Problems())
-		if whole, err := b.Policy(file); err != nil || !maps.Equal(answers(s), answers(whole)) || problems != fmt.Sprint(b.Problems()) {
+		if whole, err := b.Policy(file, nil); err != nil || !maps.Equal(answers(s), answers(whole)) || problems != fmt.Sprint(b.Problems()) {
 			t.Fatalf("seed %d: the answers or problems differ from those of Policy: %v\n%s\n%v", seed, err, problems, b.Problems())
 		}
 		if len(b.laid) > 0 && s.Route("more7.test") == built.Route("more7.test") {

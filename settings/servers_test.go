@@ -12,7 +12,7 @@ import (
 // trustIn returns the servers of a domain, each as "host=file", "host=operator" or "host=admin".
 func trustIn(t *testing.T, b *Book, file policy.Settings, domain string) string {
 	t.Helper()
-	s, err := b.Policy(file)
+	s, err := b.Policy(file, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func TestSessionsOfADomainThatLeftTheFile(t *testing.T) {
 			}
 			smtptest.Bubble(t, func(t *testing.T) {
 				b := Open(Config{})
-				ledger := b.People().(tenure.Ledger)
+				ledger := b.People()
 				giveDomain(t, b, domain, "school")
 				known := ledger.LastSignOut(kim)
 				for step := range strings.FieldsSeq(steps) {
@@ -88,10 +88,10 @@ func giveDomain(t *testing.T, b *Book, domain, holder string) {
 	if holder == "main" {
 		file.Routes = append(file.Routes, policy.Route{Domains: []string{domain}, Servers: file.Routes[0].Servers})
 	}
-	if _, err := b.Policy(file); err != nil {
+	if _, err := b.Policy(file, nil); err != nil {
 		t.Fatal(err)
 	}
-	b.People().(tenure.Ledger).FollowFile(t.Context())
+	b.People().FollowFile(t.Context())
 }
 
 func TestEndedSessionOutlastsADeadStore(t *testing.T) {

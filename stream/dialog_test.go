@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/netip"
 	"reflect"
 	"strings"
 	"sync"
@@ -231,10 +230,9 @@ func dialogPolicy(d *smtptest.DialogSetup) (*policy.Snapshot, error) {
 }
 
 // released is a policy.People in which every message has been released.
-type released struct{}
+type released struct{ policy.NoPeople }
 
-func (released) Of(_, _ policy.Mailbox, _ netip.Addr) policy.Personal { return policy.Personal{} }
-func (released) Released(policy.Mailbox, string) bool                 { return true }
+func (released) ReleasedDespite(policy.Mailbox, string, string) bool { return true }
 
 // dialogRoute converts one route.
 func dialogRoute(d *smtptest.DialogSetup, r smtptest.DialogRoute) (policy.Route, error) {

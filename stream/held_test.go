@@ -2,7 +2,6 @@ package stream_test
 
 import (
 	"context"
-	"net/netip"
 	"strings"
 	"sync"
 	"testing"
@@ -16,18 +15,19 @@ import (
 
 // deciders are mailboxes, by local part, whose decisions the test can change.
 type deciders struct {
+	policy.NoPeople
 	mu       sync.Mutex // guards the rest
 	personal map[string]policy.Personal
 	released map[string]string // the key of a message
 }
 
-func (p *deciders) Of(to, _ policy.Mailbox, _ netip.Addr) policy.Personal {
+func (p *deciders) Of(to policy.Mailbox, _ policy.Origin) policy.Personal {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.personal[to.Local]
 }
 
-func (p *deciders) Released(to policy.Mailbox, hold string) bool {
+func (p *deciders) ReleasedDespite(to policy.Mailbox, hold, _ string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return hold != "" && strings.HasPrefix(p.released[to.Local], hold)

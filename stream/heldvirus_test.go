@@ -35,7 +35,9 @@ func (s lateScanner) Finish(context.Context) error {
 // beaKnows are deciders of whom only Bea's release knew of the virus.
 type beaKnows struct{ *deciders }
 
-func (beaKnows) ReleasedDespite(to policy.Mailbox, _, _ string) bool { return to.Local == "bea" }
+func (p beaKnows) ReleasedDespite(to policy.Mailbox, hold, rule string) bool {
+	return p.deciders.ReleasedDespite(to, hold, "") && (rule == "" || to.Local == "bea")
+}
 
 func TestReleaseForgivesNoNewVirus(t *testing.T) {
 	for _, lines := range []int{0, 30_000} { // the second is larger than its window

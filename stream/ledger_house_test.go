@@ -1,7 +1,6 @@
 package stream_test
 
 import (
-	"net/netip"
 	"strings"
 	"sync"
 	"testing"
@@ -86,12 +85,11 @@ type house struct {
 
 // releases are the people of a house, who decide nothing but releases.
 type releases struct {
+	policy.NoPeople
 	keys sync.Map // of the local part, a space and the key
 }
 
-func (*releases) Of(_, _ policy.Mailbox, _ netip.Addr) policy.Personal { return policy.Personal{} }
-
-func (r *releases) Released(to policy.Mailbox, hold string) bool {
+func (r *releases) ReleasedDespite(to policy.Mailbox, hold, _ string) bool {
 	for key := range r.keys.Range {
 		if hold != "" && strings.HasPrefix(key.(string), to.Local+" "+hold) {
 			return true

@@ -68,10 +68,8 @@ func TestReleaseWordBehindALongHeader(t *testing.T) {
 // noMailboxes are people whose list of mailboxes decides, and is empty.
 type noMailboxes struct{ *deciders }
 
-func (noMailboxes) HasMailboxes() bool                                          { return true }
-func (noMailboxes) MailboxOf(_ string, m policy.Mailbox) (policy.Mailbox, bool) { return m, false }
-func (noMailboxes) FurtherAddresses(string, policy.Mailbox) []policy.Mailbox    { return nil }
-func (noMailboxes) Decides(string, string, func(string) string) bool            { return true }
+func (noMailboxes) HasMailboxes() bool                               { return true }
+func (noMailboxes) Decides(string, string, func(string) string) bool { return true }
 
 func TestBounceOfForwardedMailNeedsNoListedMailbox(t *testing.T) {
 	t.Parallel()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 
@@ -17,10 +16,8 @@ import (
 // are empty. unchecked says why there may be more, or is "".
 func (c *Pages) FindBelongingsAt(ctx context.Context, domain string) (_ map[string]web.Belongings, unchecked string) {
 	found := map[string]bool{}
-	if people, ok := c.backend.Adviser().People.(interface{ OwnersNear(string) iter.Seq[string] }); ok {
-		for owner := range people.OwnersNear(domain) {
-			found[owner] = true
-		}
+	for owner := range c.backend.Adviser().People.OwnersNear(domain) {
+		found[owner] = true
 	}
 	atSenders, areAllCounted := c.countAtSenders(ctx, []string{domain})
 	for mailbox := range atSenders {

@@ -11,7 +11,6 @@ import (
 	"sluice/internal/filter/reported"
 	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/ui/backend"
-	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/settings"
 	"sluice/store/seal"
@@ -61,7 +60,7 @@ type Book interface {
 	Put(ctx context.Context, who string, changes ...settings.Change) error
 	PutMailboxes(ctx context.Context, who string, plan *mailboxes.Plan) error
 	MailboxIndex() *mailboxes.Index
-	People() policy.People
+	People() settings.People
 }
 
 // Records are a Book that cannot be changed.

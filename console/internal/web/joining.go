@@ -5,17 +5,10 @@ import (
 	"hash/crc32"
 	"slices"
 
-	"sluice/internal/tenant/mailboxes"
 	"sluice/internal/tenant/routing"
 	"sluice/policy"
 	"sluice/settings"
 )
-
-// A joinForeseer is People who can tell what a change would do to the addresses at alias domains.
-type joinForeseer interface {
-	ForeseeJoins(changes []settings.Change) []routing.Join
-	ForeseeListJoins(plan *mailboxes.Plan) []routing.Join
-}
 
 // A joinQuestion is the page that asks before a form joins or parts addresses. It sends the same form again.
 type joinQuestion struct {
@@ -33,10 +26,10 @@ var errJoinsUnseen = Conflict("", "This change joins or parts addresses, and has
 // after a page has shown them.
 func (c *Gate) checkJoins(q *Call, changes []settings.Change, list *ListEdit) (warnings []string, _ error) {
 	var joins []routing.Join
-	if book, can := c.conf.Book.People().(joinForeseer); can && list != nil {
-		joins = book.ForeseeListJoins(list.Plan)
-	} else if can {
-		joins = book.ForeseeJoins(changes)
+	if people := c.conf.Book.People(); list != nil {
+		joins = people.ForeseeListJoins(list.Plan)
+	} else {
+		joins = people.ForeseeJoins(changes)
 	}
 	for i, j := range joins {
 		if j.Step == routing.Parts && c.isOthers(q.Who, changes[0].Owner, j.Address) {

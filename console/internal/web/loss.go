@@ -107,8 +107,5 @@ func (l Losses) Seen() (seen string) {
 // Foresee returns what the addresses of a plan would keep, if it were saved.
 func (c *Gate) Foresee(plan *mailboxes.Plan) mailboxes.Foresight {
 	plan.Roles = c.conf.Site.Roles()
-	if book, is := c.conf.Book.People().(mailboxes.Foreseer); is {
-		return book.Foresee(plan)
-	}
-	return func(string) (keepsMail, keepsLists bool) { return false, false }
+	return c.conf.Book.People().Foresee(plan)
 }

@@ -59,11 +59,6 @@ type Roles interface {
 	IsStaffByFile(address string) bool
 }
 
-// A Foreseer works out what saving a Plan would do, and saves nothing.
-type Foreseer interface {
-	Foresee(*Plan) Foresight
-}
-
 // A Foresight reports whether the stored mail of an address, and its lists, go with it to the mailbox to which it will lead.
 type Foresight func(address string) (keepsMail, keepsLists bool)
 

@@ -1,21 +1,17 @@
 package spool
 
 import (
-	"net/netip"
 	"testing"
 
 	"sluice/policy"
 )
 
 // movedPeople have a list that decides. It has all names at main.test, and jo@y.test was removed from it.
-type movedPeople struct{}
+type movedPeople struct{ policy.NoPeople }
 
-func (movedPeople) Of(_, _ policy.Mailbox, _ netip.Addr) policy.Personal     { return policy.Personal{} }
-func (movedPeople) Released(policy.Mailbox, string) bool                     { return false }
-func (movedPeople) HasMailboxes() bool                                       { return true }
-func (movedPeople) FurtherAddresses(string, policy.Mailbox) []policy.Mailbox { return nil }
-func (movedPeople) Decides(string, string, func(string) string) bool         { return true }
-func (movedPeople) StaysApart(_ string, m policy.Mailbox) bool               { return m.Local == "jo" }
+func (movedPeople) HasMailboxes() bool                               { return true }
+func (movedPeople) Decides(string, string, func(string) string) bool { return true }
+func (movedPeople) StaysApart(_ string, m policy.Mailbox) bool       { return m.Local == "jo" }
 
 func (movedPeople) MailboxOf(_ string, m policy.Mailbox) (policy.Mailbox, bool) {
 	return m, m.Domain == "main.test"

@@ -35,7 +35,7 @@ func TestReleasedAliasDomainsHold(t *testing.T) {
 			}
 		}
 		blocked, other := policy.Mailbox{Local: "a", Domain: "joined.test"}, policy.Mailbox{Local: "a", Domain: "other.test"}
-		if peer := netip.MustParseAddr("198.51.100.1"); inForce.Personal(sue, blocked, peer) == inForce.Personal(sue, other, peer) {
+		if peer := netip.MustParseAddr("198.51.100.1"); inForce.Personal(sue, policy.Origin{Sender: blocked, Peer: peer}) == inForce.Personal(sue, policy.Origin{Sender: other, Peer: peer}) {
 			t.Error("the list of a joined address has no effect")
 		}
 		wantInAnswers(t, p, map[string]string{"GET /-/api/v1/quarantine?rcpt=sue@shop.test": "held offer"})

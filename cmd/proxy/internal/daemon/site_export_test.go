@@ -175,7 +175,7 @@ domain_settings:
 		to, _ := policy.ParseMailbox(owner)
 		in, tenant := s.Policy(), p.console.At("tenant:school")
 		values, _ := json.Marshal(s.InForce(owner))
-		out := fmt.Sprint(string(values), in.Personal(to, policy.Mailbox{}, netip.Addr{}), in.Contact(nil, in.Scope(to)), s.Addresses(owner), s.Mailbox("old@school.test"), tenant.Admins, tenant.Helpdesk)
+		out := fmt.Sprint(string(values), in.Personal(to, policy.Origin{}), in.Contact(nil, in.Scope(to)), s.Addresses(owner), s.Mailbox("old@school.test"), tenant.Admins, tenant.Helpdesk)
 		for _, sender := range []string{"x@a.test", "x@spam.test", `"file:x ${file:x}"@c.test`} {
 			from, _ := policy.ParseMailbox(sender)
 			out += fmt.Sprint(" ", s.ListedFor(owner, policy.Origin{Sender: from}))

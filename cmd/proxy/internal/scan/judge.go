@@ -161,7 +161,7 @@ func (s *Scanner) decide(class *scanClass, stage policy.Stage, from policy.Origi
 	if len(class.paths) > 0 {
 		first = mailboxOf(class.paths[0])
 	}
-	c.Personal = s.Policy.PersonalFor(first, c.Origin())
+	c.Personal = s.Policy.Personal(first, c.Origin())
 	if stage == policy.AtEnd {
 		c.Header = func(name string) []string { return stream.HeaderValues(content, name) }
 		for _, to := range class.paths {

@@ -1,7 +1,6 @@
 package site
 
 import (
-	"net/netip"
 	"net/url"
 	"strings"
 	"testing"
@@ -28,7 +27,7 @@ func (l *life) wantBlocked(address, want string) {
 			}
 		}
 		to, _ := policy.ParseMailbox(address)
-		if l.anyPod().Policy().Personal(to, policy.Mailbox{Local: "a", Domain: domain}, netip.Addr{}).Listing == policy.Blocked {
+		if l.anyPod().Policy().Personal(to, policy.Origin{Sender: policy.Mailbox{Local: "a", Domain: domain}}).Listing == policy.Blocked {
 			blocked = append(blocked, domain)
 		}
 	}

@@ -19,15 +19,9 @@ type Excerpt struct {
 
 const excerptFormat = 1
 
-// An excerpter is the People of a book.
-type excerpter interface {
-	Excerpt() []byte
-	TakeExcerpt([]byte) error
-}
-
 // Excerpt returns what people have changed until now.
 func (s *Site) Excerpt() Excerpt {
-	return Excerpt{excerptFormat, s.conf().Hash, s.book.People().(excerpter).Excerpt()}
+	return Excerpt{excerptFormat, s.conf().Hash, s.book.People().Excerpt()}
 }
 
 // LayOver returns the policy of a configuration with these changes.
@@ -36,8 +30,8 @@ func (e Excerpt) LayOver(conf *assemble.Loaded) (*policy.Snapshot, error) {
 		return nil, fmt.Errorf("they have format %d; use the version of Sluice that is running", e.Format)
 	}
 	book := settings.Open(settings.Config{Reader: newKeyReader(), Log: slog.New(slog.DiscardHandler)})
-	if err := book.People().(excerpter).TakeExcerpt(e.Records); err != nil {
+	if err := book.People().TakeExcerpt(e.Records); err != nil {
 		return nil, err
 	}
-	return book.PolicyFrom(conf.Settings, conf.Policy)
+	return book.Policy(conf.Settings, conf.Policy)
 }

@@ -102,7 +102,7 @@ func (s savedKeys) HasKey(owner, key string) bool {
 }
 
 func (s savedKeys) IsCarried(owner string) bool {
-	return s.book.People().(interface{ IsCarried(string) bool }).IsCarried(owner)
+	return s.book.People().IsCarried(owner)
 }
 
 // overriders tell for each key outside policy.Level whether people have saved another value than the file has.

@@ -14,7 +14,7 @@ import (
 
 // ListQuestions implements tenure.Questions.
 func (s *Site) ListQuestions(answered bool) []tenure.Question {
-	return s.book.People().(tenure.Questions).ListQuestions(answered)
+	return s.book.People().ListQuestions(answered)
 }
 
 // maxAsking is the largest number of tenants that QuestionProblems names: 20.

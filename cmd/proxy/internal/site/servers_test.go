@@ -27,7 +27,7 @@ func TestChangedRoutesAmongProvisionedOnes(t *testing.T) {
 		if err := book.Put(t.Context(), "ops", changes...); err != nil {
 			t.Fatal(err)
 		}
-		in, err := book.Policy(file)
+		in, err := book.Policy(file, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

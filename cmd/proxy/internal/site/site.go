@@ -110,7 +110,7 @@ func Open(c settings.Config, lists *policy.LiveLists) *Site {
 	s := &Site{keys: c.Keys, lists: lists}
 	c.Changed, c.Reader = s.Renew, newKeyReader()
 	s.book = settings.Open(c)
-	s.factors.Ledger = s.book.People().(factor.Ledger)
+	s.factors.Ledger = s.book.People()
 	s.mx = mxwatch.New(s.listTenantDomains, s.lookUpMX)
 	return s
 }

@@ -108,7 +108,7 @@ func (s *Site) makePolicy(conf *assemble.Loaded) (*policy.Snapshot, error) {
 	file := conf.Settings
 	file.ReleaseWord, file.Live, file.Relay.Added = s.ReleaseWord, s.lists, s.addedClients(conf)
 	s.book.SetOperators(s.operatorIn(conf))
-	snapshot, err := s.book.PolicyFrom(file, conf.Policy)
+	snapshot, err := s.book.Policy(file, conf.Policy)
 	s.applied = conf.File
 	s.followed.Store(s.followed.Load() && err != nil)
 	if err != nil {

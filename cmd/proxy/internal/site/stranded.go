@@ -139,11 +139,11 @@ func Rehearse(ctx context.Context, conf *assemble.Loaded, stores []store.Store) 
 			return nil, errors.New("the console's changes could not be read from any store")
 		}
 	}
-	if _, err := book.PolicyFrom(conf.Settings, conf.Policy); err != nil {
+	if _, err := book.Policy(conf.Settings, conf.Policy); err != nil {
 		return nil, err
 	}
-	passages := ledgerOf(book).FollowFile(ctx)
-	return &Rehearsal{vaultmail.Names{Policy: book.Renew(), Ledger: ledgerOf(book)}, passages}, nil
+	passages := book.People().FollowFile(ctx)
+	return &Rehearsal{vaultmail.Names{Policy: book.Renew(), Ledger: book.People()}, passages}, nil
 }
 
 // Effects describes what the file would do. v may be nil.
