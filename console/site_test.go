@@ -148,12 +148,12 @@ func (s *fakeSite) Takes(_ context.Context, address string, _ bool) (bool, error
 	return slices.Contains([]string{"ann@school.test", "tom@school.test", "it@school.test", "help@school.test", "boss@top.test"}, address), nil
 }
 
-func (s *fakeSite) Test(_ context.Context, _, server string, inside bool) error {
-	s.tested = append(s.tested, server)
-	if strings.HasPrefix(server, "dead.") {
+func (s *fakeSite) Test(_ context.Context, t backend.ServerTest) error {
+	s.tested = append(s.tested, t.Server)
+	if strings.HasPrefix(t.Server, "dead.") {
 		return errors.New("it does not answer")
 	}
-	if strings.HasPrefix(server, "inner.") && !inside {
+	if strings.HasPrefix(t.Server, "inner.") && !t.Inside {
 		return errors.New("only operators can choose it")
 	}
 	return nil

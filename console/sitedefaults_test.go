@@ -94,7 +94,7 @@ func (*fakeSite) BeginLesson(lesson.Options) (lesson.Lesson, error) {
 
 func (*fakeSite) HasWaitingMail(context.Context, string, string) (bool, error)     { return false, nil }
 func (*fakeSite) CheckRecords(context.Context, string, string) []backend.DNSRecord { return nil }
-func (*fakeSite) TestNew(context.Context, string, string, bool) error              { return errors.ErrUnsupported }
+func (*fakeSite) TestNew(context.Context, backend.ServerTest) error                { return errors.ErrUnsupported }
 
 func (*fakeSite) LookUpTXT(context.Context, string) ([]string, error) {
 	return nil, errors.ErrUnsupported

@@ -18,7 +18,6 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/parse/textfile"
 	"sluice/internal/tenant/provision"
-	"sluice/internal/tenant/routing"
 	"sluice/internal/ui/backend"
 	"sluice/internal/ui/brand"
 	"sluice/policy"
@@ -80,12 +79,12 @@ func (c *Pages) saveSection(q *web.Call, owner, section string) (any, error) {
 
 // tryServers tests the servers of a form as saving them would.
 func (c *Pages) tryServers(q *web.Call, owner string) (*web.Note, error) {
-	ctx, servers := routing.WithTLS(q.Context(), q.Form("tls")), withPorts(imports.Words(q.Form("servers")))
-	test := backend.DomainTest{Owners: []string{owner}, Servers: servers, Began: time.Now()}
-	if err := c.gate.TryServers(routing.WithMove(ctx, nil), q.Who, owner, servers, nil); err != nil {
+	mode, servers := q.Form("tls"), withPorts(imports.Words(q.Form("servers")))
+	test := backend.DomainTest{Owners: []string{owner}, Servers: servers, TLS: mode, Began: time.Now()}
+	if err := c.gate.TryServers(q.Context(), q.Who, backend.ServerTest{Owner: owner, TLS: mode, IsMove: true}, servers, nil); err != nil {
 		return nil, err
 	}
-	c.gate.WarnOfServers(ctx, q, test)
+	c.gate.WarnOfServers(q.Context(), q, test)
 	if len(q.Once.Warnings) > 0 {
 		return &web.Note{Class: "soon", Head: "All of them answer, but read this before you save"}, nil
 	}

@@ -90,18 +90,18 @@ func (c *Gate) checkAlias(a *attempt) error {
 
 // checkServers tests the servers that are not yet in use.
 func (c *Gate) checkServers(a *attempt) error {
-	var leaving []string
+	test := c.planServerTest(a)
+	test.IsMove = true
 	for _, change := range a.with {
 		if change.Kind == settings.Domain && change.Value == "" {
-			leaving = append(leaving, change.Owner)
+			test.Leaving = append(test.Leaving, change.Owner)
 		}
 	}
-	ctx := routing.WithMove(c.withPlannedTLS(a), leaving)
-	return c.TryServers(ctx, a.who, a.Owner, strings.Fields(a.Value), c.setup.InForce(a.Owner).Servers)
+	return c.TryServers(a.ctx, a.who, test, strings.Fields(a.Value), c.setup.InForce(a.Owner).Servers)
 }
 
 // TryServers tests all servers except the known ones. Private addresses are for operators.
-func (c *Gate) TryServers(ctx context.Context, p *Person, owner string, servers, known []string) error {
+func (c *Gate) TryServers(ctx context.Context, p *Person, test backend.ServerTest, servers, known []string) error {
 	if len(servers) > maxServers {
 		return BadInput("servers", fmt.Sprintf("At most %d servers.", maxServers))
 	}
@@ -109,7 +109,8 @@ func (c *Gate) TryServers(ctx context.Context, p *Person, owner string, servers,
 		if slices.Contains(known, s) {
 			continue
 		}
-		if err := c.setup.testServer(ctx, owner, s, p.All); err != nil {
+		test.Server, test.Inside = s, p.All
+		if err := c.setup.testServer(ctx, test); err != nil {
 			return BadInput("servers", s+": "+wire.OneLine(err.Error(), 2*maxText)) // it may quote a reply of maxText
 		}
 	}
@@ -136,13 +137,13 @@ func (c *Gate) WarnOfServers(ctx context.Context, q *Call, test backend.DomainTe
 	q.Once.Warnings = append(q.Once.Warnings, c.conf.Site.TestDomains(ctx, test)...)
 }
 
-// withPlannedTLS returns the context in which an attempt's servers are tested.
-func (c *Gate) withPlannedTLS(a *attempt) context.Context {
+// planServerTest returns the test of an attempt's servers, with the TLS mode that they will have.
+func (c *Gate) planServerTest(a *attempt) backend.ServerTest {
 	mode, ok := a.findWith(routing.TLS)
 	if !ok {
 		mode = c.setup.FindTLS(a.Owner)
 	}
-	return routing.WithTLS(a.ctx, mode)
+	return backend.ServerTest{Owner: a.Owner, TLS: mode}
 }
 
 // checkTLS tests the servers that stay in use with a new mode, as a wrong one would stop all their mail. checkServers
@@ -157,7 +158,7 @@ func (c *Gate) checkTLS(a *attempt) error {
 	} else if name, is := strings.CutPrefix(a.Owner, policy.TenantOwner); is && len(servers) == 0 && len(c.setup.Tenant(name).Domains) > 0 {
 		servers = c.setup.InForce(c.setup.Tenant(name).Domains[0]).Servers
 	}
-	return c.TryServers(c.withPlannedTLS(a), a.who, a.Owner, servers, nil)
+	return c.TryServers(a.ctx, a.who, c.planServerTest(a), servers, nil)
 }
 
 // checkRelease lets those take a release back who may delete the message.

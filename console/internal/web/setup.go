@@ -327,15 +327,13 @@ func (p *plan) tenantOf(owner string) (tenant string, ok bool) {
 }
 
 // testServer is Site.Test, also for a tenant that has no domain yet.
-func (c *Setup) testServer(ctx context.Context, owner, server string, inside bool) error {
-	var added []string
+func (c *Setup) testServer(ctx context.Context, t backend.ServerTest) error {
 	if c.plan != nil {
-		added = slices.Sorted(maps.Keys(c.plan.domains))
+		t.Added = slices.Sorted(maps.Keys(c.plan.domains))
 	}
-	ctx = routing.WithDomains(ctx, added)
-	name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
+	name, isTenant := strings.CutPrefix(t.Owner, policy.TenantOwner)
 	if !isTenant || name == "" || len(c.Tenant(name).Domains) > 0 || c.conf.Site.InFile(name) {
-		return c.conf.Site.Test(ctx, owner, server, inside)
+		return c.conf.Site.Test(ctx, t)
 	}
-	return c.conf.Site.TestNew(ctx, cmp.Or(added...), server, inside)
+	return c.conf.Site.TestNew(ctx, t)
 }

@@ -3,7 +3,6 @@
 package routing
 
 import (
-	"context"
 	"slices"
 
 	"sluice/policy"
@@ -35,46 +34,6 @@ func SetTLS(r *policy.Route, word string) {
 	if mode == policy.TLSNone {
 		r.ClientCert, r.ImplicitTLS = nil, false
 	}
-}
-
-type tlsKey struct{}
-
-// WithTLS returns a context in which servers are tested with a mode that is not saved yet.
-func WithTLS(ctx context.Context, word string) context.Context {
-	return context.WithValue(ctx, tlsKey{}, word)
-}
-
-// PlannedTLS returns the mode of WithTLS, or "".
-func PlannedTLS(ctx context.Context) string {
-	word, _ := ctx.Value(tlsKey{}).(string)
-	return word
-}
-
-type domainsKey struct{}
-
-// WithDomains returns a context in which servers are also tested with domains that are not saved yet.
-func WithDomains(ctx context.Context, domains []string) context.Context {
-	return context.WithValue(ctx, domainsKey{}, domains)
-}
-
-// PlannedDomains returns those of WithDomains.
-func PlannedDomains(ctx context.Context) []string {
-	domains, _ := ctx.Value(domainsKey{}).([]string)
-	return domains
-}
-
-type moveKey struct{}
-
-// WithMove returns a context in which servers are tested as new ones, which must know their owner's mailboxes, but for
-// those of domains that are leaving.
-func WithMove(ctx context.Context, leaving []string) context.Context {
-	return context.WithValue(ctx, moveKey{}, leaving)
-}
-
-// PlannedMove returns the domains of WithMove, and whether that was called.
-func PlannedMove(ctx context.Context) (leaving []string, ok bool) {
-	leaving, ok = ctx.Value(moveKey{}).([]string)
-	return leaving, ok
 }
 
 // FindHomes returns, by tenant, the route that takes the mail of added domains if there is no provision.route: the first

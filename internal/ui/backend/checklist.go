@@ -32,12 +32,25 @@ type Readiness interface {
 	SendSampleDigest(ctx context.Context, mailbox string) error
 }
 
+// A ServerTest says which typed server is tested, and what else changes with it and is not saved yet.
+type ServerTest struct {
+	Owner, Server string
+	// Inside allows a private address that the configuration file does not name. Only operators may choose one.
+	Inside bool
+	TLS    string   // one of routing.Modes; "": that of the route
+	Added  []string // domains with which the server is tested too
+	// IsMove tests the server as a new one, which must know its owner's mailboxes, but for those of the Leaving domains.
+	IsMove  bool
+	Leaving []string
+}
+
 // A DomainTest says which servers are asked about which domains.
 type DomainTest struct {
 	Owners       []string  // domains and tenants
 	Servers      []string  // nil: those in force
 	Began        time.Time // before typed servers were tested, whose replies then count
-	Inside       bool      // as for Site.Test
+	Inside       bool      // as in ServerTest
+	TLS          string    // the same, for Servers
 	NamesServers bool      // the reader may see their addresses
 }
 

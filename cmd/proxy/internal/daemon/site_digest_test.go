@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/tracking"
 )
@@ -40,10 +41,10 @@ func TestServersInside(t *testing.T) {
 		"127.0.0.1:8025": false, "[::1]:25": false, "10.1.2.3:25": false, "169.254.169.254:80": false, "[::ffff:127.0.0.1]:25": false, "0.0.0.0:25": false,
 		known: true, "192.0.2.1:25": true,
 	} {
-		if err := s.Test(t.Context(), "y.test", server, false); (err == nil) != want {
+		if err := s.Test(t.Context(), backend.ServerTest{Owner: "y.test", Server: server}); (err == nil) != want {
 			t.Errorf("%s: %v", server, err)
 		}
-		if err := s.Test(t.Context(), "y.test", server, true); err != nil {
+		if err := s.Test(t.Context(), backend.ServerTest{Owner: "y.test", Server: server, Inside: true}); err != nil {
 			t.Errorf("%s, for an operator: %v", server, err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/stream"
@@ -29,13 +30,10 @@ const (
 // A mailboxTest tells a typed server that lacks only postmaster@ from one that refuses everybody, by mailboxes that are
 // known to exist.
 type mailboxTest struct {
+	backend.ServerTest
 	site       *Site
 	state      *State
-	owner      string   // the domain or tenant that gets the server
-	leaving    []string // domains that the same change removes
-	server     string
 	postmaster policy.Mailbox // for which the server is asked first
-	inside     bool           // as in Site.Test
 	until      time.Time      // the end of the wait for all replies
 }
 
@@ -47,7 +45,7 @@ func (t mailboxTest) run(ctx context.Context) error {
 // recall is run with remembered replies alone, if one more refusal could get this host banned. Otherwise it returns
 // nil, as the server may have a postmaster by now.
 func (t mailboxTest) recall(ctx context.Context) error {
-	if countRefusals(t.site.probed.listRecent(t.server)) < maxRefusals {
+	if countRefusals(t.site.probed.listRecent(t.Server)) < maxRefusals {
 		return nil
 	}
 	return t.judgeMailboxes(ctx, t.findReply)
@@ -74,15 +72,15 @@ func (t mailboxTest) judgeMailboxes(ctx context.Context, replyTo func(policy.Mai
 
 // offer asks the server for a mailbox, unless it has lately refused that. Tests that overlap share one probe.
 func (t mailboxTest) offer(ctx context.Context, m policy.Mailbox) probeReply {
-	reply, _, _ := t.site.probed.offers.Do(t.server+" "+m.Local+"@"+m.Domain, func() (any, error) {
+	reply, _, _ := t.site.probed.offers.Do(t.Server+" "+m.Local+"@"+m.Domain, func() (any, error) {
 		if r := t.findReply(m); r.Class() == 5 {
 			return r, nil
 		}
 		ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // a second click ends the first request
 		defer cancel()
 		defer time.AfterFunc(time.Until(t.until), cancel).Stop() // no deadline, as in limitProbes
-		route := routeToTyped(ctx, t.state.Setup.Policy.Route(m.Domain), t.site.fileRoute(t.state, m.Domain), t.server, t.inside)
-		p := probe{server: t.server, domain: m.Domain, local: m.Local, route: route}
+		route := routeToTyped(t.state.Setup.Policy.Route(m.Domain), t.site.fileRoute(t.state, m.Domain), t.ServerTest)
+		p := probe{server: t.Server, domain: m.Domain, local: m.Local, route: route}
 		t.site.probed.takeSession(p)
 		return probeReply{Reply: t.site.ask(ctx, p), domain: m.Domain, at: time.Now()}, nil
 	})
@@ -91,7 +89,7 @@ func (t mailboxTest) offer(ctx context.Context, m policy.Mailbox) probeReply {
 
 // findReply returns what the server has last said to a mailbox, or a zero reply.
 func (t mailboxTest) findReply(m policy.Mailbox) probeReply {
-	for _, r := range slices.Backward(t.site.probed.listRecent(t.server)) {
+	for _, r := range slices.Backward(t.site.probed.listRecent(t.Server)) {
 		if r.local == m.Local && r.domain == m.Domain {
 			return r
 		}
@@ -106,7 +104,7 @@ func (t mailboxTest) choose(ctx context.Context) (chosen []policy.Mailbox) {
 	delivered, listed := t.findDelivered(ctx), t.findListed()
 	known := slices.Concat(delivered[:min(1, len(delivered))], listed[:min(1, len(listed))], delivered, listed)
 	var passed, refused []policy.Mailbox
-	for _, r := range t.site.probed.listRecent(t.server) {
+	for _, r := range t.site.probed.listRecent(t.Server) {
 		switch m := (policy.Mailbox{Local: r.local, Domain: r.domain}); {
 		case !slices.Contains(known, m):
 		case r.Class() == 5:
@@ -126,9 +124,9 @@ func (t mailboxTest) choose(ctx context.Context) (chosen []policy.Mailbox) {
 // findListed returns the mailboxes of the tenant's list that can be offered. One of each domain comes first, as a
 // server may refuse a single domain.
 func (t mailboxTest) findListed() []policy.Mailbox {
-	tenant, isTenant := strings.CutPrefix(t.owner, policy.TenantOwner)
+	tenant, isTenant := strings.CutPrefix(t.Owner, policy.TenantOwner)
 	if !isTenant {
-		tenant = t.state.Setup.Policy.TenantOf(t.owner)
+		tenant = t.state.Setup.Policy.TenantOf(t.Owner)
 	}
 	list := mailboxes.List{Index: t.site.book.MailboxIndex(), Tenant: tenant, Owns: t.owns}
 	var first, others []policy.Mailbox
@@ -156,7 +154,7 @@ func (t mailboxTest) findListed() []policy.Mailbox {
 func (t mailboxTest) findDelivered(ctx context.Context) (people []policy.Mailbox) {
 	var found []policy.Mailbox
 	began := time.Now()
-	query := tracking.Query{Owners: []string{t.owner}, Verdict: string(tracking.Delivered), Since: began.Add(-knownFor), Limit: knownPage}
+	query := tracking.Query{Owners: []string{t.Owner}, Verdict: string(tracking.Delivered), Since: began.Add(-knownFor), Limit: knownPage}
 	for len(found) == 0 && time.Since(began) < probeWait { // outgoing mail can fill whole pages
 		result, _ := t.site.Parts.SearchMail(ctx, query) // it fails only if the request has ended
 		found = t.listRecipients(result.Mail)
@@ -206,11 +204,11 @@ func (t mailboxTest) resolve(address string) (m policy.Mailbox, ok bool) {
 // owns reports whether a domain is the owner, or a routed one of that tenant. It takes no lock.
 func (t mailboxTest) owns(domain string) bool {
 	in := t.state.Setup.Policy
-	return in.Route(domain) != nil && (t.owner == domain || t.owner == policy.TenantOwner+in.TenantOf(domain))
+	return in.Route(domain) != nil && (t.Owner == domain || t.Owner == policy.TenantOwner+in.TenantOf(domain))
 }
 
 // willUseServer reports whether a domain's mail goes to the server once the change is saved.
 func (t mailboxTest) willUseServer(domain string) bool {
-	keepsItsOwn := domain != t.owner && len(t.site.book.Of(domain, settings.Servers)) > 0
-	return t.owns(domain) && !keepsItsOwn && !slices.Contains(t.leaving, domain)
+	keepsItsOwn := domain != t.Owner && len(t.site.book.Of(domain, settings.Servers)) > 0
+	return t.owns(domain) && !keepsItsOwn && !slices.Contains(t.Leaving, domain)
 }

@@ -15,7 +15,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/internal/cluster/pace"
-	"sluice/internal/tenant/routing"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
 	"sluice/stream"
@@ -82,7 +82,7 @@ func (s *typedSite) deliver(addresses ...string) {
 }
 
 func (s *typedSite) typeServer(domain string) error {
-	return s.Test(routing.WithMove(s.t.Context(), nil), domain, "127.0.0.1:25", true)
+	return s.Test(s.t.Context(), backend.ServerTest{Owner: domain, Server: "127.0.0.1:25", Inside: true, IsMove: true})
 }
 
 // expect types the server, and checks the error and the number of probes since the last call.
@@ -116,7 +116,7 @@ func TestOnlyOperatorsReadAPrivateServersRefusal(t *testing.T) {
 		s.deliver("ann@a.test", "bo@a.test")
 		s.expect("a.test", "No such user", 3)
 		s.expect("a.test", "No such user", 1)
-		err := s.Test(routing.WithMove(s.t.Context(), nil), "a.test", "127.0.0.1:25", false)
+		err := s.Test(s.t.Context(), backend.ServerTest{Owner: "a.test", Server: "127.0.0.1:25", IsMove: true})
 		if !strings.Contains(fmt.Sprint(err), "only operators") {
 			s.t.Errorf("a tenant's admin gets %v", err)
 		}

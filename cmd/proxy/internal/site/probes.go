@@ -184,7 +184,7 @@ func limitProbes(ctx context.Context) (context.Context, context.CancelFunc) {
 func (s *Site) TestDomains(ctx context.Context, t backend.DomainTest) []string {
 	ctx, cancel := limitProbes(ctx)
 	defer cancel()
-	byServer, leftOut := s.planProbes(ctx, t)
+	byServer, leftOut := s.planProbes(t)
 	found := make([][]string, len(byServer))
 	var asking []*conn.Errand // a panic in one must end only the request
 	for i, server := range slices.Sorted(maps.Keys(byServer)) {
@@ -201,7 +201,7 @@ func (s *Site) TestDomains(ctx context.Context, t backend.DomainTest) []string {
 }
 
 // planProbes returns the probes of a test, and sentences about the domains that have none.
-func (s *Site) planProbes(ctx context.Context, t backend.DomainTest) (byServer map[string][]probe, leftOut []string) {
+func (s *Site) planProbes(t backend.DomainTest) (byServer map[string][]probe, leftOut []string) {
 	state, byServer := s.State(), map[string][]probe{}
 	var domains []string
 	for _, owner := range t.Owners {
@@ -221,7 +221,7 @@ func (s *Site) planProbes(ctx context.Context, t backend.DomainTest) (byServer m
 		case t.Servers != nil && !slices.Contains(t.Owners, domain) && len(s.book.Of(domain, settings.Servers)) > 0: // it keeps its own
 		case t.Servers != nil:
 			for _, server := range t.Servers {
-				add(server, routeToTyped(ctx, route, s.fileRoute(state, domain), server, t.Inside))
+				add(server, routeToTyped(route, s.fileRoute(state, domain), backend.ServerTest{Server: server, Inside: t.Inside, TLS: t.TLS}))
 			}
 		default:
 			for _, p := range listProbes(route, domain) {

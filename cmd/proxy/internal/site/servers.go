@@ -15,35 +15,33 @@ import (
 	"sluice/internal/mail/dnsname"
 	"sluice/internal/problem"
 	"sluice/internal/tenant/routing"
+	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
 
 // Test implements backend.Site.
-func (s *Site) Test(ctx context.Context, owner, address string, inside bool) error {
+func (s *Site) Test(ctx context.Context, t backend.ServerTest) error {
 	state := s.State()
-	domains := s.routedDomains(state, owner)
+	domains := s.routedDomains(state, t.Owner)
 	if len(domains) == 0 {
-		return fmt.Errorf("no route takes mail for %s", owner)
+		return fmt.Errorf("no route takes mail for %s", t.Owner)
 	}
 	domain := domains[max(0, slices.IndexFunc(domains, func(d string) bool {
-		_, named := s.fileRoute(state, d).Named(address)
+		_, named := s.fileRoute(state, d).Named(t.Server)
 		return named
 	}))]
-	route := routeToTyped(ctx, state.Setup.Policy.Route(domain), s.fileRoute(state, domain), address, inside)
-	first := probe{server: address, domain: domain, route: route}
+	route := routeToTyped(state.Setup.Policy.Route(domain), s.fileRoute(state, domain), t)
+	first := probe{server: t.Server, domain: domain, route: route}
 	if err := s.checkTyped(ctx, first); err != nil {
 		return err
 	}
-	leaving, isMove := routing.PlannedMove(ctx)
-	if !isMove {
+	domains = slices.Concat(t.Added, domains)
+	if !t.IsMove {
 		_, err := s.testTyped(ctx, first, domains)
 		return err
 	}
-	known := mailboxTest{
-		site: s, state: state, owner: owner, leaving: leaving,
-		server: address, postmaster: first.recipient(), inside: inside, until: time.Now().Add(askWait),
-	}
+	known := mailboxTest{ServerTest: t, site: s, state: state, postmaster: first.recipient(), until: time.Now().Add(askWait)}
 	if err := known.recall(ctx); err != nil {
 		return err // postmaster@ would cost one more refusal at each attempt
 	}
@@ -55,17 +53,17 @@ func (s *Site) Test(ctx context.Context, owner, address string, inside bool) err
 }
 
 // routeToTyped returns a route with one server in place of its own. file is the route as the configuration file has it.
-func routeToTyped(ctx context.Context, route, file *policy.Route, address string, inside bool) *policy.Route {
-	server, named := file.Named(address)
+func routeToTyped(route, file *policy.Route, t backend.ServerTest) *policy.Route {
+	server, named := file.Named(t.Server)
 	if !named {
-		server = policy.Server{Address: address}
+		server = policy.Server{Address: t.Server}
 	}
 	one := *route
 	one.Servers, one.MX, one.Typed, one.PublicOnly = []policy.Server{server}, false, nil, nil
-	routing.SetTLS(&one, routing.PlannedTLS(ctx))
+	routing.SetTLS(&one, t.TLS)
 	if !named {
-		one.Typed = []string{address}
-		if !inside {
+		one.Typed = []string{t.Server}
+		if !t.Inside {
 			one.PublicOnly = one.Typed
 		}
 	}
@@ -84,7 +82,7 @@ func (s *Site) checkTyped(ctx context.Context, p probe) error {
 	return s.checkAddresses(ctx, host, p.route.PublicOnly != nil)
 }
 
-// testTyped returns an error unless a server accepts the probe's domain, one that is being added, or one of the others.
+// testTyped returns an error unless a server accepts the probe's domain, or one of the others.
 // The first probe is always sent, so that earlier refusals keep nobody from saving a repaired server.
 func (s *Site) testTyped(ctx context.Context, p probe, others []string) (lacksPostmaster bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, askWait)
@@ -105,7 +103,7 @@ func (s *Site) testTyped(ctx context.Context, p probe, others []string) (lacksPo
 	ctx, stop := limitProbes(ctx)
 	defer stop()
 	refused := fmt.Errorf("it refuses postmaster@%s with %s", p.domain, quoteReply(r))
-	others = slices.DeleteFunc(slices.Concat(routing.PlannedDomains(ctx), others), func(d string) bool {
+	others = slices.DeleteFunc(slices.Clone(others), func(d string) bool {
 		return d == p.domain || strings.HasPrefix(d, dnsname.AnyLabel)
 	})
 	for i, domain := range others {
