@@ -74,7 +74,7 @@ func TestOnlyOperatorsGetTheManual(t *testing.T) {
 	}
 }
 
-// Other programs can use this package, and have no manual to hand to it.
+// A Site may have no manual.
 func TestConsoleWithoutManualNamesItsFiles(t *testing.T) {
 	operator := newWorld(t).as("operator", "")
 	if page := text(operator.get("/status")); strings.Contains(page, `href="/manual`) || !strings.Contains(page, "docs/checks.md#dns-lists") {

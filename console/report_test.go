@@ -97,7 +97,7 @@ func TestReportFromStory(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	w.reset()
-	w.site.reports = nil // as with another program's Site
+	w.site.reports = nil // as with fingerprints off
 	var got *web.Report
 	var fault error
 	w.Report = func(_ context.Context, r web.Report) (web.Reported, error) {

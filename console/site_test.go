@@ -23,6 +23,7 @@ var noon = time.Date(2026, 12, 17, 14, 6, 30, 0, time.UTC)
 type fakeSite struct {
 	world       *world
 	tenants     []backend.Tenant
+	provider    *fakeProvider // nil, or what adds to them
 	files       map[string]backend.Values
 	aliases     map[string]string
 	status      backend.Status
@@ -88,7 +89,12 @@ func newSite() *fakeSite {
 	}
 }
 
-func (s *fakeSite) Tenants() []backend.Tenant { return s.tenants }
+func (s *fakeSite) listTenants() []backend.Tenant {
+	if s.provider != nil {
+		return s.provider.Tenants()
+	}
+	return s.tenants
+}
 
 func (s *fakeSite) TenantOf(domain string) (string, bool) {
 	i := slices.IndexFunc(s.tenants, func(t backend.Tenant) bool { return slices.Contains(t.Domains, domain) })

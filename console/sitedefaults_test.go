@@ -119,17 +119,17 @@ func (s *fakeSite) ListHolders(name string) []tenure.Holder {
 }
 
 func (s *fakeSite) TenantsAfter(name string) iter.Seq[backend.Tenant] {
-	all := slices.DeleteFunc(slices.Clone(s.world.Site.Tenants()), func(t backend.Tenant) bool { return t.Name <= name })
+	all := slices.DeleteFunc(slices.Clone(s.listTenants()), func(t backend.Tenant) bool { return t.Name <= name })
 	slices.SortFunc(all, func(a, b backend.Tenant) int { return strings.Compare(a.Name, b.Name) })
 	return slices.Values(all)
 }
 
 func (s *fakeSite) EachTenant(yield func(backend.Tenant) bool) {
-	slices.Values(s.world.Site.Tenants())(yield)
+	slices.Values(s.listTenants())(yield)
 }
 
 func (s *fakeSite) CountTenants() (all, implied int) {
-	tenants := s.world.Site.Tenants()
+	tenants := s.listTenants()
 	for _, t := range tenants[min(1, len(tenants)):] {
 		all++
 		if t.Implied {
@@ -151,7 +151,7 @@ func (s *fakeSite) InForce(owner string) (v backend.Values) {
 }
 
 func (s *fakeSite) Tenant(name string) (backend.Tenant, bool) {
-	all := s.world.Site.Tenants()
+	all := s.listTenants()
 	if i := slices.IndexFunc(all, func(t backend.Tenant) bool { return t.Name == name }); i >= 0 {
 		return all[i], true
 	}
@@ -159,7 +159,7 @@ func (s *fakeSite) Tenant(name string) (backend.Tenant, bool) {
 }
 
 func (s *fakeSite) TenantsNaming(string) (names []string) {
-	for _, t := range s.world.Site.Tenants() {
+	for _, t := range s.listTenants() {
 		names = append(names, t.Name)
 	}
 	return names

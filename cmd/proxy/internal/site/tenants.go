@@ -196,7 +196,7 @@ func (s *Site) Tenant(name string) (backend.Tenant, bool) {
 	}, true
 }
 
-// Tenants implements backend.Site. It takes time for all tenants: pages use EachTenant.
+// Tenants returns what EachTenant yields. It takes time for all tenants: pages use EachTenant.
 func (s *Site) Tenants() []backend.Tenant { return slices.Collect(s.EachTenant) }
 
 // EachTenant yields the top level, the tenants of the file in its order, those that only routes name,
