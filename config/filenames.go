@@ -66,10 +66,10 @@ func (d *decoder) isFileMeant(name, kind string) bool {
 	if kind == "lines" {
 		return true
 	}
-	text, _ := textfile.Decode(content)
+	text, err := textfile.Decode(content)
 	text = textfile.Trim(text)
 	if text == "" {
-		return len(content) > 0 && !utf8.Valid(content) && textfile.Encoding(content) == "UTF-8"
+		return err != nil && !utf8.Valid(content)
 	}
 	isLine := !strings.ContainsFunc(text, func(r rune) bool { return r == utf8.RuneError || unicode.IsControl(r) && r != '\t' })
 	switch kind {

@@ -38,7 +38,7 @@ func (l *File) openText(name, path string) *textFile {
 		l.Errorf(path, "only the configuration file can name files")
 		return nil
 	}
-	content, err := textfile.ReadList(name, maxListFile)
+	content, err := textfile.Read(name, maxListFile)
 	if err != nil {
 		l.Errorf(path, "%v", err)
 		return nil
@@ -46,21 +46,10 @@ func (l *File) openText(name, path string) *textFile {
 	l.DependsOn(name, sha256.Sum256(content))
 	text, err := textfile.Decode(content)
 	if wrong, ok := errors.AsType[*textfile.EncodingError](err); ok && wrong.Kind != "" {
-		// A stray zero in a comment does no harm.
-		if policy.ReadEntries(bytes.NewReader(content), refuseZero) != nil || wrong.Kind != "binary data" {
-			l.Errorf(path, "%s is %v", name, err)
-			return nil
-		}
-		text = textfile.Unify(strings.ReplaceAll(string(content), "\x00", " "))
+		l.Errorf(path, "%s is %v", name, err)
+		return nil
 	}
 	return &textFile{name: name, content: content, text: text, problems: &l.problems, warnings: map[string]int{}}
-}
-
-func refuseZero(entry string) error {
-	if strings.Contains(entry, "\x00") {
-		return policy.ErrEntry
-	}
-	return nil
 }
 
 func (f *textFile) fail(line int, text string) {
@@ -156,6 +145,10 @@ func (l *File) readLines(add func(entry string) error, name, path string) {
 	}
 	notUTF8 := new(textfile.EncodingError).Error()
 	for n, line := range textfile.Lines(f.text) {
+		if len(line) > textfile.MaxLine {
+			f.fail(n, "the line is longer than 1MiB")
+			return
+		}
 		line = textfile.Clean(line)
 		for _, mark := range []string{" #", "\t#"} {
 			line, _, _ = strings.Cut(line, mark)

@@ -12,13 +12,13 @@ import (
 
 // unifyConfig returns a configuration file as UTF-8 without marks. Line ends are changed only where the YAML
 // parser would not know them, since those within a value belong to it.
-func unifyConfig(content []byte) []byte {
+func unifyConfig(content []byte) string {
 	text := strings.TrimRight(textfile.Transcode(content), "\x1a") // QUIRK: "copy a+b" on Windows ends a file so
 	if !strings.Contains(strings.TrimSpace(text), "\n") && strings.ContainsAny(strings.TrimSpace(text), "\r\u0085\u2028") && !strings.HasPrefix(text, "{") {
-		return []byte(textfile.Unify(text))
+		return textfile.Unify(text)
 	}
 	// YAML 1.2 section 5.2 allows a mark, but goccy takes it for a part of the key.
-	return []byte(strings.ReplaceAll(strings.TrimLeft(text, "\ufeff"), "\n\ufeff", "\n"))
+	return strings.ReplaceAll(strings.TrimLeft(text, "\ufeff"), "\n\ufeff", "\n")
 }
 
 // readValueFile reads the file of ${file:PATH} or of a variable that ends in _FILE.
@@ -40,12 +40,20 @@ func (d *decoder) valueOfFile(content []byte, name, path string, at Position) st
 	text, err := textfile.Decode(content)
 	clean := textfile.Trim(text)
 	isText := err == nil && !strings.ContainsFunc(clean, func(r rune) bool { return r == utf8.RuneError || unicode.IsControl(r) && !unicode.IsSpace(r) })
-	if textfile.Encoding(content) != "UTF-8" && content[0] < 0xfe { // UTF-16 without a mark, or by chance
-		isText = isText && !strings.ContainsFunc(clean, func(r rune) bool { return r > unicode.MaxLatin1 })
+	unsupported := textfile.CheckEncoding(content)
+	if sealingSecret.MatchString(path) {
+		if isText && clean != exact || unsupported != nil {
+			d.problems.warnf(at, "%s %s, which counts as a part of the secret. If the secret is in use, leave the file as it is or change to a new secret; "+
+				"else save it as one line in UTF-8 without a mark", name, describeExtra(content, exact))
+		}
+		return exact
 	}
 	withBlanks := strings.TrimFunc(text, func(r rune) bool { return r == '\n' || textfile.IsInvisible(r) })
 	isPassword := password.MatchString(path) && !checkedSecret.MatchString(path)
-	switch isSecret := sealingSecret.MatchString(path) || checkedSecret.MatchString(path) || isPassword; {
+	switch isSecret := checkedSecret.MatchString(path) || isPassword; {
+	case unsupported != nil:
+		d.problems.errorf(at, "%s is %v", name, unsupported)
+		return exact
 	case clean == exact && isText, !isText && isSecret: // random bytes are a good secret
 		return exact
 	case !isText:
@@ -54,14 +62,10 @@ func (d *decoder) valueOfFile(content []byte, name, path string, at Position) st
 		}
 		d.problems.warnf(at, "%s: %v", name, err)
 		return exact
-	case sealingSecret.MatchString(path):
-		d.problems.warnf(at, "%s %s, which counts as a part of the secret. If the secret is in use, leave the file as it is or change to a new secret; "+
-			"else save it as one line in UTF-8 without a mark", name, describeExtra(content, exact))
-		return exact
 	case checkedSecret.MatchString(path) && !strings.ContainsAny(exact, "\x00\r\n"): // no client can send these
 		d.problems.warnf(at, "%s %s, which counts as a part of the secret, so clients have to send it too", name, describeExtra(content, exact))
 		return exact
-	case isPassword && textfile.Encoding(content) == "UTF-8" && !strings.ContainsFunc(exact, textfile.IsInvisible):
+	case isPassword && !textfile.IsUTF16(content) && !strings.ContainsFunc(exact, textfile.IsInvisible):
 		d.problems.warnf(at, "%s %s, which counts as a part of the password", name, describeExtra(content, exact))
 		return exact
 	case isPassword && withBlanks != clean:
@@ -77,9 +81,9 @@ func (d *decoder) valueOfFile(content []byte, name, path string, at Position) st
 
 // describeExtra says what a file has beside its secret, without a character of the secret.
 func describeExtra(content []byte, exact string) string {
-	switch encoding := textfile.Encoding(content); {
-	case encoding != "UTF-8":
-		return "is in " + encoding + ", with zero bytes or a byte order mark"
+	switch {
+	case textfile.IsUTF16(content), textfile.CheckEncoding(content) != nil:
+		return "is in UTF-16 or UTF-32, with zero bytes or a byte order mark"
 	case bytes.Contains(content, []byte("\ufeff")):
 		return "has a byte order mark (BOM)"
 	case strings.Trim(exact, "\r\n") != exact:

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -15,8 +16,10 @@ import (
 	"time"
 
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 
 	"sluice/internal/parse/pemfile"
+	"sluice/internal/parse/textfile"
 	"sluice/policy"
 )
 
@@ -32,6 +35,17 @@ var savings = map[string]func(string) string{
 	"CR":     func(s string) string { return strings.ReplaceAll(s, "\n", "\r") },
 	"UTF-16": func(s string) string { return inUTF16(strings.ReplaceAll(s, "\n", "\r\n")) },
 	"joined": func(s string) string { return "\ufeff" + strings.Replace(s, "\n", "\n\ufeff", 1) },
+}
+
+// refusedSavings are ways to save a text that is then not read.
+var refusedSavings = map[string]func(string) string{
+	"UTF-16 without a mark": func(s string) string { return inUTF16(s)[2:] },
+	"UTF-32": func(s string) string {
+		s, _ = utf32.UTF32(utf32.LittleEndian, utf32.UseBOM).NewEncoder().String(s)
+		return s
+	},
+	"UTF-16 after UTF-8": func(s string) string { return s + inUTF16(s) },
+	"ASCII after UTF-16": func(s string) string { return inUTF16(s) + s + s },
 }
 
 func tempFile(t *testing.T, content string) string {
@@ -58,6 +72,57 @@ func TestSavedConfiguration(t *testing.T) {
 	}
 }
 
+func TestOtherEncodingsAreNamed(t *testing.T) {
+	const secret = "0123456789abcdef0123456789abcdef"
+	want := textfile.ErrUnsupported.Error()
+	for name, save := range refusedSavings {
+		for extra, content := range map[string]string{
+			`block: ["file:FILE"]`:             "ann@partner.test\n# more\n",
+			`block: ["${file:FILE}"]`:          "ann@partner.test\nbob@partner.test\n",
+			`subject_mark: "${file:FILE}"`:     "[spam]\n",
+			`reports: {token: "${file:FILE}"}`: secret + "\n",
+		} {
+			if _, errs, warnings := loadWith(t, extra, save(content)); !strings.Contains(errs, "FILE is "+want) || strings.Contains(errs+warnings, secret) {
+				t.Errorf("%s in %s: %s%s", extra, name, errs, warnings)
+			}
+		}
+		if _, found := Load(Source{File: tempFile(t, save(baseConfig))}, noModules); len(found) != 1 || found[0].Text != want {
+			t.Errorf("the configuration in %s: %v", name, found)
+		}
+		key := tempFile(t, save("-----BEGIN X-----\nQUJD\n-----END X-----\n"))
+		for _, read := range []func(string) ([]byte, error){pemfile.Read, textfile.ReadKey} {
+			if _, err := read(key); !errors.Is(err, textfile.ErrUnsupported) {
+				t.Errorf("a key in %s: %v", name, err)
+			}
+		}
+	}
+}
+
+// What is stored opens only with the very bytes that have sealed it.
+func TestSealingSecretsAreNeverDecoded(t *testing.T) {
+	const secret = "0123456789abcdef0123456789abcdef"
+	for _, ways := range []map[string]func(string) string{savings, refusedSavings} {
+		for name, save := range ways {
+			content := save(secret+"\n") + "ab"
+			file := tempFile(t, content)
+			inEnvironment := goodConfig(t, "")
+			inEnvironment.Environ = []string{"SLUICE_CONSOLE__SECRET_FILE=" + file, "SLUICE_CLUSTER__SECRET_FILE=" + file, "SLUICE_PRIVACY__KEY_FILE=" + file}
+			inFile := goodConfig(t, fmt.Sprintf("console: {secret: %q}\ncluster: {secret: [%[1]q]}\nprivacy: {key: %[1]q}\n", "${file:"+file+"}"))
+			for _, s := range []Source{inFile, inEnvironment} {
+				l, found := Load(s, noModules)
+				if errs, _ := found.Split(); len(errs) > 0 || strings.Contains(found.Error(), secret) {
+					t.Fatalf("%s: %v", name, found)
+				}
+				for _, got := range []Secret{l.Console.Secret[0], l.Cluster.Secret[0], l.Privacy.Key} {
+					if string(got) != content {
+						t.Errorf("%s: %q, want %q", name, string(got), content)
+					}
+				}
+			}
+		}
+	}
+}
+
 func TestListFiles(t *testing.T) {
 	const block = `block: ["file:FILE"]`
 	for _, c := range []struct {
@@ -66,7 +131,7 @@ func TestListFiles(t *testing.T) {
 	}{
 		{block, inUTF16("ann@partner.test\r\n@museum.test\r\n"), ""},
 		{block, "E-Mail;Name\rann@partner.test;M\xfcller\r", ""},
-		{block, "# a\x00b\nann@partner.test\n", ""},
+		{block, "# a\x00b\nann@partner.test\n", "FILE is binary data"},
 		{block, "ann@partner.test REJECT\n", ""},
 		{`block: ["\u200bann@partner.test"]`, "", ""},
 		{`block: ["ann@partner.test", "y.test！x.test"]`, "", ""},
@@ -81,7 +146,7 @@ func TestListFiles(t *testing.T) {
 		{block, "Ann;ann@partner.test;a@y.test\nBob;bob@museum.test;b@y.test\n", "FILE:1:1: two columns"},
 		{block, "ann@partner.test\nj\xf6rg@partner.test\n", "FILE:2:1: not UTF-8"},
 		{block, "PK\x03\x04\x14\x00", ".xlsx"},
-		{`block: ["file:/dev/zero"]`, "", "/dev/zero: a line is longer than 1MiB"},
+		{block, strings.Repeat("a", textfile.MaxLine+1), "FILE:1:1: "},
 		{`block: ["file:/"]`, "", "is a directory"},
 		{`contact: "${file:/dev/zero}"`, "", "/dev/zero: larger than 16MiB"},
 	} {
@@ -108,6 +173,9 @@ func TestLinesOfFiles(t *testing.T) {
 	}
 	if _, problems := read("# f\xfcr uns\nbrand S\xfcd = a.test\n"); !strings.Contains(problems, ":2:1: warning: not UTF-8") || strings.Contains(problems, ":1:1") {
 		t.Errorf("a code page: %s", problems)
+	}
+	if lines, problems := read(strings.Repeat("a", textfile.MaxLine+1)); len(lines) > 0 || !strings.Contains(problems, ":1:1: the line is longer than 1MiB") {
+		t.Errorf("a long line: %s", problems)
 	}
 }
 

@@ -1,12 +1,15 @@
 package config
 
 import (
+	"errors"
 	"regexp"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
+
+	"sluice/internal/parse/textfile"
 )
 
 // A node is a value as it was written, in the file or elsewhere.
@@ -60,7 +63,12 @@ const (
 
 // treeOf parses a YAML file. It returns nil if it reported a syntax error.
 func treeOf(file string, text []byte, ps *Problems) *node {
-	return treeInPieces(file, string(unifyConfig(text)), pieceSize, ps)
+	_, err := textfile.Decode(text)
+	if wrong, ok := errors.AsType[*textfile.EncodingError](err); ok && wrong.Kind != "" { // unreadable finds the line of a code page
+		ps.errorf(Position{File: file}, "%v", err)
+		return nil
+	}
+	return treeInPieces(file, unifyConfig(text), pieceSize, ps)
 }
 
 func treeInPieces(file, text string, size int, ps *Problems) (tree *node) {

@@ -4,6 +4,7 @@ import (
 	"compress/flate"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"io"
 	"mime/multipart"
 	"net/http"
@@ -56,6 +57,9 @@ func ReadForm(q *web.Call, field string) (typed, file string, err error) {
 		return "", "", web.BodyError(err, web.BrokenForm)
 	}
 	file, err = textfile.Decode(upload)
+	if errors.Is(err, textfile.ErrUnsupported) {
+		return "", "", web.BadInput("", fmt.Sprintf("This file is %v.", err))
+	}
 	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" { // a code page does no harm in names
 		return "", "", ErrNotText
 	}

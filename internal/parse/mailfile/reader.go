@@ -162,7 +162,7 @@ func (r *Reader) readSource(s source) error {
 	if what := nameByMagic(head); what != "" {
 		return what
 	}
-	return r.readText(s.name, in, head)
+	return r.readText(s.name, in)
 }
 
 // borrow returns a buffer around in. They are used again, as a folder has many small files.

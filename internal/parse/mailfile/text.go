@@ -9,9 +9,10 @@ import (
 	"regexp"
 	"strconv"
 
-	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
+	"golang.org/x/text/transform"
+
+	"sluice/internal/parse/textfile"
 )
 
 const byteOrderMark = "\xef\xbb\xbf"
@@ -21,12 +22,10 @@ var (
 	mboxMark = []byte("From ") // begins the separator before each message of an mbox (RFC 4155)
 )
 
-// readText reads a message, an mbox or an .emlx file from in, which begins with head.
-func (r *Reader) readText(name string, in *bufio.Reader, head []byte) error {
-	if wide := findWideEncoding(head); wide != nil {
-		in = r.borrow(wide.NewDecoder().Reader(in))
-		defer r.giveBack(in)
-	}
+// readText reads a message, an mbox or an .emlx file.
+func (r *Reader) readText(name string, file io.Reader) error {
+	in := r.borrow(transform.NewReader(file, unicode.BOMOverride(transform.Nop)))
+	defer r.giveBack(in)
 	head, err := skipLead(in)
 	if err == nil && endsLinesInCR(head) {
 		in = r.borrow(&crReader{in: in})
@@ -34,6 +33,9 @@ func (r *Reader) readText(name string, in *bufio.Reader, head []byte) error {
 		head, err = skipLead(in)
 	}
 	if err != nil {
+		return err
+	}
+	if err := textfile.CheckEncoding(head[:min(len(head), 32)]); err != nil { // further on, a message may have any bytes
 		return err
 	}
 	line, rest, _ := bytes.Cut(head, []byte("\n"))
@@ -49,29 +51,6 @@ func (r *Reader) readText(name string, in *bufio.Reader, head []byte) error {
 		return err
 	}
 	return r.readSingle(name, in)
-}
-
-// findWideEncoding returns the encoding of a text in UTF-16 or UTF-32, or nil. Without a byte order mark it goes by
-// the zeros in the first letters.
-func findWideEncoding(head []byte) encoding.Encoding {
-	has := func(mark string) bool { return bytes.HasPrefix(head, []byte(mark)) }
-	zeros := func(at int) bool {
-		for i := range 12 {
-			if i >= len(head) || (head[i] == 0) != (i%2 == at) {
-				return false
-			}
-		}
-		return true
-	}
-	switch {
-	case has("\xff\xfe\x00\x00"), has("\x00\x00\xfe\xff"):
-		return utf32.UTF32(utf32.LittleEndian, utf32.UseBOM)
-	case has("\xff\xfe"), has("\xfe\xff"), zeros(1):
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
-	case zeros(0):
-		return unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	}
-	return nil
 }
 
 // skipLead drops byte order marks and white space, and returns the beginning of what follows.

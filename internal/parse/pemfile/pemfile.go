@@ -50,6 +50,9 @@ func Convert(content []byte) ([]byte, error) {
 	if text, err := convertDER(content); text != nil || err != nil {
 		return text, err
 	}
+	if err := textfile.CheckEncoding(content); err != nil {
+		return nil, err
+	}
 	clean := textfile.CleanKey(content)
 	if text, err := openBundles(clean); text != nil || err != nil {
 		return text, err

@@ -4,5 +4,5 @@
 //	decode.go  encodings, byte order marks and line ends
 //	trim.go    white space and invisible characters
 //
-// It knows UTF-8, UTF-16 and UTF-32. It does not guess a code page, since a wrong guess changes a name unnoticed.
+// It reads UTF-8, and UTF-16 with its mark. It guesses no encoding, since a wrong guess changes a name unnoticed.
 package textfile

@@ -7,67 +7,102 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-func encode(f *form, text string) string {
-	if f.encoding != nil {
-		text, _ = f.encoding.NewEncoder().String(text)
-	}
+var (
+	utf16LE = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+	utf16BE = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	utf32LE = utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)
+	utf32BE = utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)
+)
+
+func encode(e encoding.Encoding, text string) string {
+	text, _ = e.NewEncoder().String(text)
 	return text
 }
 
-// TestSavedAndJoined saves lines in every encoding and with every line end, and joins such files.
+// TestSavedAndJoined saves lines in every encoding, and joins such files. They are read whole, or refused.
 func TestSavedAndJoined(t *testing.T) {
 	random := rand.New(rand.NewPCG(23, 1))
 	lines := []string{"ann@partner.test", "Jörg Müller;j@y.test", "# 山田さん 😀 a@y.test", "Иван <ivan@y.test>", "192.0.2.0/24"}
+	encodings := []encoding.Encoding{encoding.Nop, utf16LE, utf16BE, utf32LE, utf32BE}
 	for range 3000 {
 		var saved, want string
-		files := 1 + random.IntN(3)
-		for n := range files {
+		first, hasMark := random.IntN(len(encodings)), random.IntN(2) == 0
+		isRead := first == 0 || first <= 2 && hasMark
+		for n := range 1 + random.IntN(2) {
 			text := ""
 			for range 1 + random.IntN(3) {
 				text += lines[random.IntN(len(lines))] + "\n"
 			}
 			want += text
-			ends := []string{"\n", "\r\n", "\r", "\u0085", "\u2028"}
-			if files > 1 {
-				ends = ends[:3]
+			own, ends := first, []string{"\n", "\r\n", "\r", "\u0085", "\u2028"}
+			if n > 0 && random.IntN(2) == 0 {
+				own, ends = random.IntN(len(encodings)), ends[:2]
 			}
 			text = strings.ReplaceAll(text, "\n", ends[random.IntN(len(ends))])
-			if n > 0 || random.IntN(2) == 0 {
+			if n == 0 && hasMark || n > 0 && (own != first && own > 0 && first > 0 || random.IntN(2) == 0) {
 				text = byteOrderMark + text
 			}
-			saved += encode(forms[random.IntN(len(forms))], text)
+			saved += encode(encodings[own], text)
+			isRead = isRead && own == first
 		}
-		if got, err := Decode([]byte(saved)); got != want || err != nil {
-			t.Fatalf("%q: %q, %v; want %q", saved, got, err, want)
+		if got, err := Decode([]byte(saved)); isRead && (got != want || err != nil) || !isRead && (got != "" || err != ErrUnsupported) {
+			t.Fatalf("%q: %q, %v; want %q if it is read: %t", saved, got, err, want, isRead)
 		}
 	}
 }
 
-func TestAppendedWithoutMark(t *testing.T) {
-	const first, second = "ann@partner.test\r\n", "bob@museum.test\r\n"
-	for _, saved := range []string{
-		first + encode(utf16LE, second),
-		encode(utf16LE, byteOrderMark+first) + second,
-		byteOrderMark + strings.TrimSpace(first) + byteOrderMark + second,
+func TestAppendedToUTF16(t *testing.T) {
+	wide := encode(utf16LE, "ann@partner.test\r\n")
+	for appended, after := range map[string]string{
+		"bob@museum.test\r\n": "", "bob@museum.test\n": "", "bob@y.test": "", "bob\n": "", "J\xf6rg;j@y.test\r\n": "", "bob": "",
+		"bo\r\n": wide, "evil.test\n": wide, "bob@y.test\n": wide, "eva@museum.test\n": "\xff\xfe" + wide,
 	} {
-		if got, err := Decode([]byte(saved)); got != "ann@partner.test\nbob@museum.test\n" || err != nil {
-			t.Errorf("%q: %q, %v", saved, got, err)
+		if got, err := Decode([]byte("\xff\xfe" + wide + appended + after)); got != "" || err != ErrUnsupported {
+			t.Errorf("%q: %q, %v", appended, got, err)
 		}
+	}
+}
+
+// In UTF-16, these names have the bytes of ASCII letters, dots and line ends.
+func TestOtherScriptsInUTF16(t *testing.T) {
+	for _, name := range []string{"村上", "山田さん", "中央上海", "李昊", "上不上不", "ਸਿਮਰਨ", "ഊർമിള", "Њ"} {
+		for _, text := range []string{name + ";a@y.test\n", "a@y.test;" + name + "\n"} {
+			for _, e := range []encoding.Encoding{utf16LE, utf16BE} {
+				if got, err := Decode([]byte(encode(e, byteOrderMark+text))); got != text || err != nil {
+					t.Errorf("%q in %v: %q, %v", text, e, got, err)
+				}
+			}
+		}
+		if _, err := Decode([]byte(encode(utf16LE, byteOrderMark+"a@y.test;"+name))); err != nil {
+			t.Errorf("%s without a line end: %v", name, err)
+		}
+	}
+}
+
+func TestJoinedWithinALine(t *testing.T) {
+	const saved = byteOrderMark + "ann@partner.test" + byteOrderMark + "bob@museum.test\r\n"
+	if got, err := Decode([]byte(saved)); got != "ann@partner.test\nbob@museum.test\n" || err != nil {
+		t.Errorf("%q, %v", got, err)
 	}
 }
 
 func TestNotUnicode(t *testing.T) {
-	for saved, want := range map[string]EncodingError{
-		"a\nS\xfcd\n":          {Line: 2},
-		"%PDF-1.7":             {1, "a PDF file"},
-		"\x00\x00\x00\x00":     {1, "binary data"},
-		"\x7fELF\x02\x00\x00x": {1, "binary data"},
+	for saved, want := range map[string]string{
+		"a\nS\xfcd\n":          "",
+		"%PDF-1.7":             "a PDF file",
+		"\x00\x00\x00\x00":     "binary data with a zero byte",
+		"\x7fELF\x02\x00\x00x": "binary data with a zero byte",
 	} {
 		text, err := Decode([]byte(saved))
-		if got, ok := errors.AsType[*EncodingError](err); !ok || *got != want || (text == saved) != (want.Kind == "") {
+		if got, ok := errors.AsType[*EncodingError](err); !ok || got.Kind != want || (text == saved) != (want == "") {
 			t.Errorf("%q: %q, %#v", saved, text, err)
 		}
 	}
@@ -114,17 +149,15 @@ func TestLimits(t *testing.T) {
 		t.Errorf("at the limit: %q, %v", got, err)
 	}
 	for _, c := range []struct {
-		read  func(string, int) ([]byte, error)
 		name  string
 		limit int
 		want  error
 	}{
-		{Read, file, 4, TooLarge(4)},
-		{Read, folder, 4, ErrFolder},
-		{Read, "/dev/zero", 1 << 20, TooLarge(1 << 20)},
-		{ReadList, "/dev/zero", 1 << 30, ErrLongLine},
+		{file, 4, TooLarge(4)},
+		{folder, 4, syscall.EISDIR},
+		{"/dev/zero", 1 << 20, TooLarge(1 << 20)},
 	} {
-		if _, err := c.read(c.name, c.limit); !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.name) {
+		if _, err := Read(c.name, c.limit); !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.name) {
 			t.Errorf("%s: %v, want %v", c.name, err, c.want)
 		}
 	}

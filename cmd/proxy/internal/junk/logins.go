@@ -16,12 +16,18 @@ const maxLoginsFile = 64 << 20
 
 // ReadLogins returns the logins in a file that has one in each line.
 func ReadLogins(file string) ([]string, error) {
-	content, err := textfile.ReadList(file, maxLoginsFile)
-	logins := splitLines(textfile.Transcode(content))
-	if err == nil && len(logins) == 0 {
-		err = fmt.Errorf("%s has no logins", file)
+	content, err := textfile.Read(file, maxLoginsFile)
+	if err != nil {
+		return nil, err
 	}
-	return logins, err
+	if err := textfile.CheckEncoding(content); err != nil {
+		return nil, fmt.Errorf("%s is %w", file, err)
+	}
+	logins := splitLines(textfile.Transcode(content))
+	if len(logins) == 0 {
+		return nil, fmt.Errorf("%s has no logins", file)
+	}
+	return logins, nil
 }
 
 // findLogins returns the users to search: the job's, or else those that Dovecot lists and the recipients of some mail.

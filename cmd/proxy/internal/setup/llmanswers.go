@@ -73,6 +73,9 @@ func readLLMKey(file string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("--llm-key: %w", err)
 	}
+	if err := textfile.CheckEncoding(content); err != nil {
+		return "", fmt.Errorf("--llm-key: %s is %w", file, err)
+	}
 	key := textfile.Trim(textfile.Transcode(content))
 	if key == "" || strings.Contains(key, "${") || strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return "", fmt.Errorf("--llm-key: want only the key in %s, as one word", file)
