@@ -246,6 +246,9 @@ func isPlainYAML(s string) bool {
 	return s != ""
 }
 
+func isLetter(c byte) bool       { return 'a' <= c|0x20 && c|0x20 <= 'z' }
+func isAlphanumeric(c byte) bool { return isLetter(c) || '0' <= c && c <= '9' }
+
 // quoteYAML quotes a text if it needs that. Go's notation for \x, \u and \n is YAML's as well.
 func quoteYAML(s string) string {
 	isAmount := func() bool {

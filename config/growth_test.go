@@ -114,3 +114,22 @@ tenants:
 		}
 	}
 }
+
+func BenchmarkLoadTenants(b *testing.B) {
+	var routes, tenants strings.Builder
+	for i := range 20_000 {
+		fmt.Fprintf(&routes, "  - domains: [t%d.test]\n    tenant: t%[1]d\n    servers: [{address: \"127.0.0.1:26\"}]\n", i)
+		fmt.Fprintf(&tenants, "  - name: t%d\n    admins: [it@t%[1]d.test]\n", i)
+	}
+	source := Source{File: filepath.Join(b.TempDir(), "sluice.yaml")}
+	text := "hostname: mx.test\nlisteners: [{address: \"127.0.0.1:0\"}]\nroutes:\n" + routes.String() + "tenants:\n" + tenants.String()
+	if err := os.WriteFile(source.File, []byte(text), 0o600); err != nil {
+		b.Fatal(err)
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		if _, ps := Load(source, &Modules{Attachments: func(*Attachments) (*policy.Opaque, error) { return nil, nil }}); len(ps) > 0 {
+			b.Fatal(ps[0])
+		}
+	}
+}

@@ -10,6 +10,76 @@ import (
 	"testing"
 )
 
+// A yamlWriter writes random YAML, most of which is valid.
+type yamlWriter struct {
+	*rand.Rand
+	strings.Builder
+}
+
+func (w *yamlWriter) pick(from ...string) string { return from[w.IntN(len(from))] }
+
+func (w *yamlWriter) key() string {
+	return w.pick("name", "a", "max_message", "it@a.test", "a.test", "y", "off")
+}
+
+func (w *yamlWriter) inline(depth int) string {
+	if w.IntN(40) == 0 {
+		return w.pick("null", "Null", "~", "0x1F", "017", "0o7", "1_000", "1e3", "1.", "a b", "a:", "'a'", `"a\n"`, "*nobody", "&m a", "|", "!a b", "-1", "99999999999999999999", "", "a:25", "1:30")
+	}
+	kind := w.IntN(5)
+	if kind > 1 || depth > 2 {
+		return w.pick("a", "t1.test", "it@a.test", "a+b/c-", "a--", "a...", "25", "0", "2.5", "10MiB", "1.2.3.4", "true", "FALSE", "tRue", "no", "inf", "e5", "nan",
+			"2026-01-02", `""`, `"127.0.0.1:25"`, `" a # b: [c], *d &e' "`, "*mx")
+	}
+	items := make([]string, w.IntN(4))
+	for i := range items {
+		if items[i] = w.inline(depth + 1); kind == 1 {
+			items[i] = w.key() + ": " + items[i]
+		}
+	}
+	return "[{"[kind:kind+1] + strings.Join(items, ", ") + "]}"[kind:kind+1]
+}
+
+func (w *yamlWriter) endLine(value string) {
+	w.WriteString(value + w.pick("\n", "\n", "\n", "\n", "\n\n", " # a: *b\n", "\n# - \"c\n", "\n       # d\n", "\n   \n"))
+}
+
+// block writes a map or a list. Its first line begins with first, the others with as many blanks.
+func (w *yamlWriter) block(first string, isList bool, depth int) {
+	indent := strings.Repeat(" ", len(first))
+	for range 1 + w.IntN(3) {
+		switch nested := depth < 4 && w.IntN(depth+1) < 2; {
+		case isList && nested:
+			w.block(first+"- ", false, depth+1)
+		case isList:
+			w.endLine(first + "- " + w.inline(0))
+		case nested && w.IntN(2) == 0:
+			w.WriteString(first + w.key() + ":\n")
+			w.block(indent+w.pick("", " ", "  "), true, depth+1)
+		case nested:
+			w.WriteString(first + w.key() + ":\n")
+			w.block(indent+w.pick(" ", "    "), false, depth+1)
+		default:
+			w.endLine(first + w.key() + ": " + w.pick(w.inline(0), w.inline(0), "mx.a.test:25", "10.0.0.1:25"))
+		}
+		first = indent
+	}
+}
+
+func describe(n *node) string {
+	if n == nil {
+		return "nil"
+	}
+	text := fmt.Sprintf("(%d:%d %d %q", n.at.Line, n.at.Column, n.kind, n.text)
+	for _, item := range n.items {
+		text += describe(item)
+	}
+	for _, p := range n.pairs {
+		text += fmt.Sprintf(" %s@%d", p.key, p.at.Column) + describe(p.value)
+	}
+	return text + ")"
+}
+
 // checkPieces compares the tree of a valid text with the one that the smallest pieces give. It returns how many there are.
 func checkPieces(t *testing.T, text string) (count int) {
 	t.Helper()

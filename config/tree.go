@@ -76,13 +76,7 @@ func treeInPieces(file, text string, size int, ps *Problems) (tree *node) {
 	text = strings.ReplaceAll(text, "\r\n", "\n") // QUIRK: goccy counts a comment that ends in CRLF as two lines
 	for p := range piecesOf(text, size) {
 		g.before = p.before
-		var next *node
-		if tree != nil { // only long files are worth it
-			next = g.parsePlain(p.text)
-		}
-		if next == nil {
-			next = g.parse(p.text)
-		}
+		next := g.parse(p.text)
 		switch {
 		case next == nil:
 			return nil
@@ -241,9 +235,6 @@ func (g *grower) pair(out *node, v *ast.MappingValueNode) {
 	out.pairs = append(out.pairs, pair{key: key, at: at, value: value})
 }
 
-// mostAliased returns how many values aliases may have added so far.
-func (g *grower) mostAliased() int { return maxAliased + aliasedEach*g.nodes }
-
 func (g *grower) alias(n *ast.AliasNode, out *node) *node {
 	name := n.Value.GetToken().Value
 	target, ok := g.anchors[name]
@@ -252,7 +243,7 @@ func (g *grower) alias(n *ast.AliasNode, out *node) *node {
 		out.kind = broken
 		return out
 	}
-	if most := g.mostAliased(); g.tooMany || g.aliased+target.size > most {
+	if most := maxAliased + aliasedEach*g.nodes; g.tooMany || g.aliased+target.size > most {
 		if !g.tooMany {
 			g.problems.errorf(out.at, "aliases add more than %d values", most)
 		}
