@@ -8,7 +8,7 @@ type acmeSettings struct {
 	Key       []string      `key:"key" needs:"yes" single:"yes" file:"name" restart:"on" doc:"PEM files with private keys, the same on all pods, as \"sluice tls key\" prints them. The first is the certificate's. Others are only printed as TLSA records."`
 	Names     []HostName    `key:"names" doc:"Names in the certificate, at most 20. Unset: hostname, provision.mx, and the console's host if it uses ACME."`
 	Directory PageURL       `key:"directory" default:"https://acme-v02.api.letsencrypt.org/directory" doc:"The CA."`
-	Address   ListenAddress `key:"address" default:"0.0.0.0:80" restart:"yes" doc:"Where challenges are answered. The CA asks at port 80 of each name."`
+	Address   ListenAddress `key:"address" default:"0.0.0.0:80" restart:"yes" host:"yes" doc:"Where challenges are answered. The CA asks at port 80 of each name."`
 	Contact   string        `key:"contact" check:"address" doc:"An address for the CA."`
 	CA        string        `key:"ca" file:"name" doc:"File with the CAs to trust for directory. Unset: the system's."`
 }

@@ -44,7 +44,7 @@ type field struct {
 	shared bool              // of an embedded struct, which others have too
 	needed bool              // it has the tag needs
 	alone  bool              // it has the tag alone
-	hashed bool              // it is in hashedDefaults
+	host   bool              // it has the tag host
 	only   string            // its tag only
 	brief  reflect.StructTag // Tag without doc, which makes each look-up slow
 }
@@ -83,8 +83,8 @@ func listFields(t reflect.Type) []field {
 			key := f.Tag.Get("key")
 			fs = append(fs, field{
 				StructField: f, key: key, needed: f.Tag.Get("needs") != "", alone: f.Tag.Get("alone") != "", only: f.Tag.Get("only"),
-				hashed: strings.Contains(hashedDefaults[t.Name()], " "+key+" "),
-				brief:  reflect.StructTag(strings.Replace(string(f.Tag), " doc:"+strconv.Quote(f.Tag.Get("doc")), "", 1)),
+				host:  f.Tag.Get("host") != "",
+				brief: reflect.StructTag(strings.Replace(string(f.Tag), " doc:"+strconv.Quote(f.Tag.Get("doc")), "", 1)),
 			})
 			continue
 		}

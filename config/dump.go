@@ -78,45 +78,17 @@ func (l *File) dumper(all bool, omitted ...string) printer {
 type printer struct {
 	*File
 	all  bool
-	omit func(section reflect.Value, f field, path string) bool // nil: nothing is left out
-	// without removes secrets from a value. It is nil for hashes, whose input must not change.
+	omit func(section reflect.Value, f field, path string) bool
+	// without removes secrets from a value.
 	without func(text, path string) string
-
-	// If all is set, most lines of each tenant and route are those of keys that it does not set.
-	// unset has these by the index of the field, or nil where they are not known yet. It may be nil.
-	unset map[reflect.Type][]*string
 }
 
 // keys returns a line for each field of v, and the lines below it.
 func (p printer) keys(v reflect.Value, path string) string {
 	var out strings.Builder
-	setKeys := p.where.keysOf(path)
-	isItem := setKeys != nil && p.unset != nil
-	fields := fieldsOf(v.Type())
-	var unset []*string
-	var set []string
-	if isItem {
-		set = slices.AppendSeq(make([]string, 0, 8), setKeys)
-		unset = p.unset[v.Type()]
-		if unset == nil {
-			unset = make([]*string, len(fields))
-			p.unset[v.Type()] = unset
-		}
-		out.Grow(512)
-	}
-	for i := range fields {
-		usual := isItem && !slices.Contains(set, fields[i].key)
-		if usual && unset[i] != nil {
-			out.WriteString(*unset[i])
-			continue
-		}
-		f := fields[i]
-		start := out.Len()
-		if at := join(path, f.key); f.isIn(path) && (p.omit == nil || !p.omit(v, f, at)) {
+	for _, f := range fieldsOf(v.Type()) {
+		if at := join(path, f.key); f.isIn(path) && !p.omit(v, f, at) {
 			p.key(&out, f.key, v.FieldByIndex(f.Index), at)
-		}
-		if usual {
-			unset[i] = new(out.String()[start:])
 		}
 	}
 	return out.String()
@@ -134,13 +106,11 @@ func (p printer) key(out *strings.Builder, key string, v reflect.Value, path str
 // value returns what follows a key: a blank and a value, or the lines below the key. It returns ""
 // for a setting that can be left out.
 func (p printer) value(v reflect.Value, path string) string {
-	set, whole := p.isSet(path), v.Type() == reflect.TypeFor[Attachments]() // replaces those of other levels
-	whole = whole || v.Type() == reflect.TypeFor[Spool]()                   // is on even if it is empty
+	set, whole := p.isSet(path), countsIfEmpty(v.Type())
 	switch {
 	case !set && (!p.all || whole), v.Kind() == reflect.Pointer && v.IsNil():
 		return ""
-	case v.Type() == reflect.TypeFor[OIDC]() && !p.HasOIDC(path), v.Type() == reflect.TypeFor[LDAP]() && !p.HasLDAP(path),
-		v.Type() == reflect.TypeFor[acmeSettings]() && !p.hasACME():
+	case v.Type() == reflect.TypeFor[OIDC]() && !p.HasOIDC(path), v.Type() == reflect.TypeFor[LDAP]() && !p.HasLDAP(path):
 		return "" // their defaults alone would turn them on
 	case isSection(v.Type()):
 		if keys := p.keys(v, path); keys != "" {
@@ -154,9 +124,7 @@ func (p printer) value(v reflect.Value, path string) string {
 		return p.list(reflect.Indirect(v), path)
 	case v.Kind() == reflect.Map:
 		var out strings.Builder
-		names := v.MapKeys()
-		slices.SortFunc(names, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
-		for _, name := range names {
+		for _, name := range sortedKeys(v) {
 			p.key(&out, quoteYAML(name.String()), v.MapIndex(name), fmt.Sprintf("%s[%s]", path, name))
 		}
 		if out.Len() == 0 {
@@ -170,8 +138,18 @@ func (p printer) value(v reflect.Value, path string) string {
 	return ""
 }
 
+// countsIfEmpty reports whether a section of type t has an effect even without a key: it turns something on, or
+// replaces the section of another level.
+func countsIfEmpty(t reflect.Type) bool {
+	return t == reflect.TypeFor[Attachments]() || t == reflect.TypeFor[Spool]() || t == reflect.TypeFor[acmeSettings]()
+}
+
+func sortedKeys(m reflect.Value) []reflect.Value {
+	return slices.SortedFunc(m.Seq(), func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
+}
+
 func (p printer) list(v reflect.Value, path string) string {
-	if text, ok := p.written[path]; ok && p.without != nil { // the whole list is from a file
+	if text, ok := p.written[path]; ok { // the whole list is from a file
 		return " [" + quoteYAML(text) + "]"
 	}
 	if written, ok := p.unexpanded[path]; ok {
@@ -221,7 +199,7 @@ func (p printer) scalarText(v reflect.Value, path string) string {
 		return p.quote(formatted(v.Interface()), path)
 	case v.Kind() == reflect.Pointer:
 		return p.scalarText(v.Elem(), path)
-	case v.Kind() == reflect.String && v.String() == "0" && p.without != nil:
+	case v.Kind() == reflect.String && v.String() == "0":
 		return `"0"` // quoteYAML takes it for an amount, but a text setting refuses a number
 	case v.Kind() == reflect.String:
 		return p.quote(v.String(), path)
@@ -229,12 +207,7 @@ func (p printer) scalarText(v reflect.Value, path string) string {
 	return fmt.Sprint(v.Interface())
 }
 
-func (p printer) quote(text, path string) string {
-	if p.without != nil {
-		text = p.without(text, path)
-	}
-	return quoteYAML(text)
-}
+func (p printer) quote(text, path string) string { return quoteYAML(p.without(text, path)) }
 
 // isPlainYAML reports whether every YAML reader takes a text for a string, unless it is a keyword.
 func isPlainYAML(s string) bool {

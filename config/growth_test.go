@@ -1,8 +1,6 @@
 package config
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -88,29 +86,6 @@ func TestTenantFolders(t *testing.T) {
 	for _, want := range []string{`c.yaml:1:1: unknown key "shadow"`, `c.yaml:3:11: "name": another tenant has this name`} {
 		if !strings.Contains(ps.Error(), want) {
 			t.Errorf("want %s in\n%v", want, ps)
-		}
-	}
-}
-
-// The hashes take short cuts for tenants and routes. Their input must stay what the plain printer gives.
-func TestHashOfLongLists(t *testing.T) {
-	for _, more := range []string{"", ", ehlo_name: here.test"} {
-		f, _ := Load(goodConfig(t, `  - {domains: [a.test], servers: [{address: "127.0.0.1:25", weight: 2}], tls: none`+more+`}
-  - {domains: [b.test], mx: true}
-may: {users: [lists]}
-tenants:
-  - {name: a, may: {admins: [servers]}, attachments: {}, mailboxes: {x@a.test: {shadow: true}}}
-  - {name: b, admins: [it@b.test]}
-  - {name: c, thresholds: {tag: 3}, may: {users: [none]}}
-`), &Modules{Attachments: func(*Attachments) (*policy.Opaque, error) { return nil, nil }})
-		plain := func(leftOut func(string) bool) string {
-			p := f.hashPrinter(leftOut)
-			p.unset = nil
-			sum := sha256.Sum256([]byte(p.keys(reflect.ValueOf(f.hashedConfig()), "")))
-			return hex.EncodeToString(sum[:6])
-		}
-		if len(f.Tenants) != 3 || f.Hash != plain(f.namesOnePod) || f.SharedHash != plain(hostSettings.MatchString) {
-			t.Errorf("%q: %d tenants, hashes %s and %s", more, len(f.Tenants), f.Hash, f.SharedHash)
 		}
 	}
 }

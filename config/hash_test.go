@@ -23,17 +23,48 @@ func loadText(t *testing.T, text string, flags ...string) *File {
 	return mustLoad(t, Source{File: "-", Stdin: strings.NewReader(text), Flags: flags})
 }
 
-// The hashes are those that the last release prints for these files, with the defaults that it had. With others, its
-// pods and new ones would warn of each other.
-func TestHashIsThatOfTheLastRelease(t *testing.T) {
-	defaults := []string{"authres_forged=keep", "learned.keep=false"}
-	for want, text := range map[string]string{"7e4cd599cdf7": smallFile, "2ee02dddbc5a": largeFile} {
-		if got := loadText(t, text, defaults...).Hash; got != want {
-			t.Errorf("%s, want %s for\n%s", got, want, text)
+// If this hash changes, the pods of two releases warn of each other during a rollout, which needs an upgrade note.
+func TestHashOutlivesNewKeys(t *testing.T) {
+	const want = "56dced46211c"
+	for _, flag := range []string{"final_crlf=add", "cluster.advertise=10.0.0.7"} { // a default, and what the chart passes
+		if got := loadText(t, largeFile, flag).Hash; got != want {
+			t.Errorf("%s with %s, want %s", got, flag, want)
 		}
 	}
-	if got := loadText(t, largeFile, append(defaults, "cluster.advertise=10.0.0.7")...).Hash; got != "2ee02dddbc5a" {
-		t.Errorf("%s with the address that the chart passes", got)
+}
+
+func TestEachChangeGivesAnotherHash(t *testing.T) {
+	seen := map[string]string{}
+	for _, more := range []string{
+		"", "attachments: {}", "attachments: {default: false}", "received_for: true", "subject_mark: a", `subject_mark: ""`, "thresholds: {tag: 3}",
+		"thresholds: {reject: 30}", "block: [a.test]", "block: [a.test, b.test]", "allow: [a.test]", "allow: [{sender: a.test, rules: [literal.gtube]}]",
+		"mailboxes: {a@y.test: {}}", "mailboxes: {b@y.test: {}}", "mailboxes: {a@y.test: {attachments: {}}}", "mailboxes: {a@y.test: {thresholds: {tag: 0}}}",
+		"mailboxes: {a@y.test: {shadow: true}}", "aliases: {a@y.test: b@y.test}", "aliases: {a@y.test: c@y.test}", "limits: {sessions: 7}",
+		"limits: {max_message: 1MiB}", "timeouts: {scan: 7s}", "dns_lists: [{preset: uribl}]", "dns_lists: [{preset: uribl, names: registered}]",
+		"privacy: {key: 0123456789abcdef}",
+	} {
+		hash := loadText(t, smallFile+more).SharedHash
+		if other, ok := seen[hash]; ok {
+			t.Errorf("%q has the hash of %q", more, other)
+		}
+		seen[hash] = more
+	}
+}
+
+// Else a guess at a secret could be tested against the hash.
+func TestSecretsAreNotHashed(t *testing.T) {
+	file := tempFile(t, "")
+	for _, more := range []string{
+		"privacy: {key: SECRET}", "cluster: {secret: [SECRET]}", `stores: [{name: s, url: "https://s3.test", bucket: b, access_key: a, secret_key: SECRET}]` + "\nconsole: {secret: SECRET}",
+		`subject_mark: "${file:FILE}"`, `allow: ["${file:FILE}"]`, `aliases: {a@y.test: "${file:FILE}@y.test"}`,
+	} {
+		hashWith := func(secret string) string {
+			writeFile(t, file, secret)
+			return loadText(t, smallFile+strings.NewReplacer("SECRET", secret, "FILE", file).Replace(more)).Hash
+		}
+		if hashWith(strings.Repeat("a", 32)+".test") != hashWith(strings.Repeat("b", 40)+".test") {
+			t.Errorf("%s: the secret counts", more)
+		}
 	}
 }
 

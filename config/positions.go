@@ -1,7 +1,6 @@
 package config
 
 import (
-	"iter"
 	"slices"
 	"strings"
 )
@@ -110,24 +109,4 @@ func (p *positions) delete(path string) {
 		s.below = deleted
 	}
 	delete(p.others, path)
-}
-
-// keysOf yields the keys that are set in the tenant or route at path. It returns nil for other paths,
-// and for an item with very many settings.
-func (p *positions) keysOf(path string) iter.Seq[string] {
-	list, index, below := splitItem(path)
-	if list < 0 || below != "" || index >= len(p.items[list]) || len(p.items[list][index]) == maxSpots {
-		return nil
-	}
-	return func(yield func(string) bool) {
-		for _, s := range p.items[list][index] {
-			if s.below == deleted {
-				continue
-			}
-			// The sections around a setting have a spot as well.
-			if key, ok := strings.CutPrefix(p.below.texts[s.below], "."); ok && !strings.ContainsAny(key, ".[") && !yield(key) {
-				return
-			}
-		}
-	}
 }

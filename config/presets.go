@@ -15,7 +15,6 @@ type preset struct {
 	zone, keyed string // without and with a key; empty: the list cannot be asked in this way
 	ask         string
 	names       string // empty: both
-	hashedNames string // what the configuration's hash has in place of names, as in earlier versions
 	codes, bits map[string]float64
 	score       float64 // of a list with only one answer
 	terms       string  // in short
@@ -60,7 +59,7 @@ var presets = []preset{
 	{name: "surbl", zone: "multi.surbl.org", ask: "from links",
 		bits:  map[string]float64{"8": 8, "16": 8, "64": 6, "128": 3}, // phishing, malware, spam, cracked sites
 		terms: "Free below 1,000 users and 250,000 messages a day, but not in products or services that you charge for.", page: "https://surbl.org/usage-policy"},
-	{name: "uribl", zone: "multi.uribl.com", ask: "from links", names: "sites", hashedNames: "registered",
+	{name: "uribl", zone: "multi.uribl.com", ask: "from links", names: "sites",
 		bits:  map[string]float64{"2": 6, "4": 1}, // black, grey
 		terms: "Free for low volumes. It blocks the queries of heavy users, who need its data feed.", page: "https://www.uribl.com/about.shtml"},
 	{name: "dnswl", zone: "list.dnswl.org", ask: "ip",
@@ -127,19 +126,6 @@ func (l *File) applyPreset(p *preset, list *DNSList, path string) {
 		list.Score = new(p.score)
 	}
 	list.Codes, list.Bits = mergeScores(p.codes, list.Codes), mergeScores(p.bits, list.Bits)
-}
-
-// hashedDNSLists returns the DNS lists as they count for the configuration's hash.
-func (l *File) hashedDNSLists() []DNSList {
-	lists := slices.Clone(l.DNSLists)
-	for i := range lists {
-		for _, p := range presets {
-			if p.name == lists[i].Preset && !l.isSet(itemPath("dns_lists", i)+".names") {
-				lists[i].Names = cmp.Or(p.hashedNames, lists[i].Names)
-			}
-		}
-	}
-	return lists
 }
 
 // mergeScores returns the scores of both; those of own win.

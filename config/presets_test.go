@@ -69,10 +69,3 @@ func TestKeyOfAListIsNotDumped(t *testing.T) {
 		t.Error(dump)
 	}
 }
-
-// The hash is the one that version 0.5.0 computes.
-func TestPresetsKeepTheHash(t *testing.T) {
-	if l := loadText(t, smallFile+"dns_lists: [{preset: uribl}, {preset: surbl}]\n", "authres_forged=keep"); l.Hash != "db928f557215" {
-		t.Errorf("the hash is %s", l.Hash)
-	}
-}
