@@ -1,6 +1,7 @@
 package maillog
 
 import (
+	"context"
 	"log/slog"
 	"os"
 	"slices"
@@ -16,6 +17,7 @@ import (
 // A Recorder logs finished transactions. It never waits for the reader of the log.
 type Recorder struct {
 	lines   *Ring
+	handler slog.Handler
 	format  string // json, logfmt, postfix
 	name    string // of the program, for postfix
 	pod     string
@@ -30,7 +32,7 @@ func New(lines *Ring, c config.Log, key []byte) *Recorder {
 	if err != nil {
 		pod = "localhost"
 	}
-	return &Recorder{lines: lines, format: c.Format, name: c.SyslogName, pod: pod, pid: strconv.Itoa(os.Getpid()), key: key}
+	return &Recorder{lines: lines, handler: NewLogger(lines, c).Handler(), format: c.Format, name: c.SyslogName, pod: pod, pid: strconv.Itoa(os.Getpid()), key: key}
 }
 
 // SetPrivacy replaces the settings for addresses.
@@ -41,20 +43,20 @@ func (r *Recorder) Privacy() *Privacy { return r.privacy.Load() }
 
 // Record logs a transaction, or a session without one.
 func (r *Recorder) Record(rec *stream.Record) {
-	l := getLine()
-	l.b = r.append(l.b, rec)
-	r.lines.put(l)
-}
-
-// append appends the line, or lines, for a record.
-func (r *Recorder) append(b []byte, rec *stream.Record) []byte {
 	p := r.privacy.Load()
 	if r.format == "postfix" {
-		return r.appendPostfix(b, rec, p)
+		l := getLine()
+		l.b = r.appendPostfix(l.b, rec, p)
+		r.lines.put(l)
+		return
 	}
-	w := fieldWriter{b: b, json: r.format == "json"}
-	r.fields(&w, rec, p)
-	return w.b
+	message := "message"
+	if rec.ID == "" {
+		message = "session"
+	}
+	line := slog.NewRecord(rec.Time, slog.LevelInfo, message, 0)
+	line.AddAttrs(r.listFields(rec, p)...)
+	_ = r.handler.Handle(context.Background(), line) // at any log.level; a Ring does not fail
 }
 
 // NewLogger returns the logger for operational lines, in JSON or as key=value.
@@ -71,95 +73,80 @@ func NewLogger(lines *Ring, c config.Log) *slog.Logger {
 // textSpace is enough for a foreign text with every byte escaped as \xNN.
 const textSpace = 4 * foreignOctets
 
-func (r *Recorder) fields(w *fieldWriter, rec *stream.Record, p *Privacy) {
-	message := "message"
-	if rec.ID == "" {
-		message = "session"
-	}
-	w.begin(rec.Time, message)
-	text(w, "id", rec.ID)
-	text(w, "session", rec.Session)
-	text(w, "pod", r.pod)
-	text(w, "config", rec.Config)
-	text(w, "tenant", rec.Tenant)
-	text(w, "relay", rec.Relay)
-	senderFields(w, rec, p)
-	verdictFields(w, rec, p)
-	serverFields(w, rec, p)
-	w.openMap("delays")
-	w.milliseconds("connect", rec.Connect)
-	w.milliseconds("scan", rec.Scan)
-	w.milliseconds("upstream", rec.Server)
-	w.milliseconds("own", rec.Own)
-	w.milliseconds("total", rec.Total)
-	w.closeMap()
-	w.end()
+func (r *Recorder) listFields(rec *stream.Record, p *Privacy) []slog.Attr {
+	f := &fields{attrs: make([]slog.Attr, 0, 24), isJSON: r.format == "json"}
+	f.text("id", rec.ID)
+	f.text("session", rec.Session)
+	f.text("pod", r.pod)
+	f.text("config", rec.Config)
+	f.text("tenant", rec.Tenant)
+	f.text("relay", rec.Relay)
+	senderFields(f, rec, p)
+	verdictFields(f, rec, p)
+	serverFields(f, rec, p)
+	f.add(slog.GroupAttrs("delays", milliseconds("connect", rec.Connect), milliseconds("scan", rec.Scan),
+		milliseconds("upstream", rec.Server), milliseconds("own", rec.Own), milliseconds("total", rec.Total)))
+	return f.attrs
 }
 
-func senderFields(w *fieldWriter, rec *stream.Record, p *Privacy) {
+func senderFields(f *fields, rec *stream.Record, p *Privacy) {
 	var space [textSpace]byte
-	text(w, "peer", p.appendPeer(space[:0], rec.Peer))
-	text(w, "helo", p.appendHelo(space[:0], rec))
-	text(w, "tls", rec.TLS)
+	f.text("peer", string(p.appendPeer(space[:0], rec.Peer)))
+	f.text("helo", string(p.appendHelo(space[:0], rec)))
+	f.text("tls", rec.TLS)
 	if rec.ID == "" {
 		return
 	}
 	if p.level != "none" {
-		text(w, "from", p.AppendAddress(space[:0], rec.From))
+		f.text("from", string(p.AppendAddress(space[:0], rec.From)))
 	}
-	w.openList("rcpts")
-	for i := range rec.Recipients {
-		var to []byte
+	recipients := make([]recipient, len(rec.Recipients))
+	for i, r := range rec.Recipients {
+		recipients[i] = recipient{Code: r.Code, Verdict: string(r.Verdict), Rule: r.Rule, TLS: r.TLS}
 		// A malformed RCPT has no path, and "<>" would mean the null sender.
-		if p.level != "none" && !rec.Recipients[i].To.IsNull() {
-			to = p.AppendAddress(space[:0], rec.Recipients[i].To)
+		if p.level != "none" && !r.To.IsNull() {
+			recipients[i].To = string(p.AppendAddress(space[:0], r.To))
 		}
-		w.recipient(to, &rec.Recipients[i])
 	}
-	w.closeList()
-	w.number("size", rec.Size)
+	addList(f, "rcpts", recipients)
+	f.add(slog.Int64("size", rec.Size))
 }
 
-func verdictFields(w *fieldWriter, rec *stream.Record, p *Privacy) {
-	text(w, "verdict", string(rec.Verdict))
-	text(w, "stage", rec.Stage)
-	text(w, "rule", rec.Rule)
-	w.decimal("score", rec.Score)
-	w.decimal("threshold", rec.Threshold)
-	w.truth("tagged", rec.Tagged)
-	if len(rec.Findings) > 0 {
-		w.openList("rules")
-		for f := range decidingFirst(rec) {
-			w.finding(f, p)
-		}
-		w.closeList()
+func verdictFields(f *fields, rec *stream.Record, p *Privacy) {
+	f.text("verdict", string(rec.Verdict))
+	f.text("stage", rec.Stage)
+	f.text("rule", rec.Rule)
+	f.decimal("score", rec.Score)
+	f.decimal("threshold", rec.Threshold)
+	f.truth("tagged", rec.Tagged)
+	var findings []finding
+	for found := range decidingFirst(rec) {
+		findings = append(findings, finding{found.Rule, decimal(found.Score), string(p.appendFile(nil, found.File)), found.Place, found.Detail})
 	}
-	text(w, "campaign", fuzzy.CampaignOf(rec.Findings))
-	if len(rec.Engines) > 0 {
-		w.openList("engines")
-		for i := range rec.Engines {
-			w.engine(&rec.Engines[i])
-		}
-		w.closeList()
+	addList(f, "rules", findings)
+	f.text("campaign", fuzzy.CampaignOf(rec.Findings))
+	var engines []engine
+	for _, vote := range rec.Engines {
+		engines = append(engines, engine{vote.Name, vote.Result, vote.Took.Milliseconds(), vote.Detail})
 	}
-	listField(w, "forgiven", rec.Findings, func(f *policy.Finding) string {
-		if f.Rule == policy.RuleForgiven {
-			return f.Detail // the rule whose finding was ignored
+	addList(f, "engines", engines)
+	var forgiven, unscanned []string
+	for _, found := range rec.Findings {
+		if found.Rule == policy.RuleForgiven && found.Detail != "" {
+			forgiven = append(forgiven, found.Detail) // the rule whose finding was ignored
 		}
-		return ""
-	})
-	listField(w, "unscanned", rec.Findings, func(f *policy.Finding) string {
-		if f.Class == policy.Unscannable || f.Rule == f.Module+".failed" {
-			return f.Module
+		if found.Module != "" && (found.Class == policy.Unscannable || found.Rule == found.Module+".failed") {
+			unscanned = append(unscanned, found.Module)
 		}
-		return ""
-	})
+	}
+	addList(f, "forgiven", forgiven)
+	addList(f, "unscanned", unscanned)
 	if rec.Shadow != policy.Deliver {
-		text(w, "shadow", rec.Shadow.String())
+		f.text("shadow", rec.Shadow.String())
 	}
 	if rec.Forecast != (policy.Forecast{}) {
-		text(w, "forecast", rec.Forecast.Action.String())
-		text(w, "forecast_rule", rec.Forecast.Rule)
+		f.text("forecast", rec.Forecast.Action.String())
+		f.text("forecast_rule", rec.Forecast.Rule)
 	}
 }
 
@@ -181,39 +168,20 @@ func decidingFirst(rec *stream.Record) func(yield func(*policy.Finding) bool) {
 	}
 }
 
-// listField writes the texts that textOf returns for the findings as a list, without empty ones.
-func listField(w *fieldWriter, name string, findings []policy.Finding, textOf func(*policy.Finding) string) {
-	open := false
-	for i := range findings {
-		text := textOf(&findings[i])
-		if text == "" {
-			continue
-		}
-		if !open {
-			open = true
-			w.openList(name)
-		}
-		w.item(text)
-	}
-	if open {
-		w.closeList()
-	}
-}
-
-func serverFields(w *fieldWriter, rec *stream.Record, p *Privacy) {
+func serverFields(f *fields, rec *stream.Record, p *Privacy) {
 	var space [textSpace]byte
-	text(w, "route", rec.Route)
-	text(w, "upstream", rec.Upstream)
+	f.text("route", rec.Route)
+	f.text("upstream", rec.Upstream)
 	reply := p.maskClient(rec.Reply, rec.Peer)
-	text(w, "upstream_reply", p.appendForeign(space[:0], reply, rec))
-	text(w, "upstream_id", queueID(reply))
+	f.text("upstream_reply", string(p.appendForeign(space[:0], reply, rec)))
+	f.text("upstream_id", queueID(reply))
 	if rec.Code != 0 {
-		w.number("code", int64(rec.Code))
+		f.add(slog.Int("code", rec.Code))
 	}
-	text(w, "enhanced", rec.Enhanced)
-	text(w, "detour", string(rec.Detour))
-	w.truth("mark_missed", slices.ContainsFunc(rec.Findings, func(f policy.Finding) bool { return f.Rule == "smtp.mark_missed" }))
-	w.truth("signed", rec.Signed)
-	w.truth("duplicate", rec.Duplicate)
-	w.truth("uncertain", rec.Uncertain)
+	f.text("enhanced", rec.Enhanced)
+	f.text("detour", string(rec.Detour))
+	f.truth("mark_missed", slices.ContainsFunc(rec.Findings, func(found policy.Finding) bool { return found.Rule == "smtp.mark_missed" }))
+	f.truth("signed", rec.Signed)
+	f.truth("duplicate", rec.Duplicate)
+	f.truth("uncertain", rec.Uncertain)
 }

@@ -59,7 +59,7 @@ func lineOf(t testing.TB, format string, c config.Privacy, rec *stream.Record) s
 	t.Helper()
 	var out bytes.Buffer
 	ring := NewRing(&out)
-	r := New(ring, config.Log{Format: format, SyslogName: "sluice"}, nil)
+	r := New(ring, config.Log{Format: format, SyslogName: "sluice", Level: "error"}, nil) // which is for other lines
 	r.pod, r.pid = "pod-1", "42"
 	r.SetPrivacy(c)
 	r.Record(rec)
@@ -96,6 +96,33 @@ func TestMessageLine(t *testing.T) {
 	hashes = regexp.MustCompile(`(from=|rcpts=|,)[0-9a-z]{16}\b`)
 	if got := hashes.ReplaceAllString(got, `${1}HASH`); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+func TestFormsOfValues(t *testing.T) {
+	rec := &stream.Record{
+		ID: "S.1", Helo: "a\x00b", Tenant: "Süd", Score: 0.00001, Reply: "a\U000e0001",
+		Engines: []filter.EngineVote{{Name: "a,b", Result: "clean", Took: time.Second}, {Name: "c", Result: "infected", Detail: "<d>"}},
+		Findings: []policy.Finding{
+			{Rule: "a.b", Score: -0.5, Detail: "c,\x1b\xff"}, {Module: "d", Rule: "d.failed"}, {Module: "e", Rule: "e.failed"},
+		},
+	}
+	for format, wanted := range map[string][]string{
+		"json": {
+			`"tenant":"Süd"`, `"helo":"a\\x00b"`, `"rcpts":[],`, `"score":0.00001,`, `{"rule":"a.b","score":-0.5,"detail":"c,\u001b\ufffd"}`,
+			`"engines":[{"name":"a,b","result":"clean","ms":1000},{"name":"c","result":"infected","ms":0,"detail":"<d>"}],"unscanned":["d","e"]`,
+		},
+		"logfmt": {
+			` tenant="Süd" `, ` helo="a\\x00b" `, ` rcpts="" `, ` score=0.00001 `, ` rules="a.b -0.5 (c\\x2c\\x1b\\xff),d.failed,e.failed" `,
+			` engines="a\\x2cb:clean:1000,c:infected:0" unscanned=d,e `, " upstream_reply=\"a\ufffd\" ",
+		},
+	} {
+		got := lineOf(t, format, config.Privacy{Level: "full"}, rec)
+		for _, want := range wanted {
+			if !strings.Contains(got, want) {
+				t.Errorf("no %s in\n%s", want, got)
+			}
+		}
 	}
 }
 
@@ -285,11 +312,10 @@ func FuzzForeign(f *testing.F) {
 				t.Errorf("%q in %q", c, out)
 			}
 		}
-		quoted := appendValue(nil, text, true)
 		if js {
-			var s string
-			if err := json.Unmarshal(quoted, &s); err != nil {
-				t.Errorf("%v: %s", err, quoted)
+			rec := &stream.Record{ID: "S.1", Helo: text, Findings: []policy.Finding{{Detail: text}}}
+			if line := lineOf(t, "json", config.Privacy{Level: "full"}, rec); !json.Valid([]byte(line)) {
+				t.Errorf("not JSON: %s", line)
 			}
 		}
 	})
@@ -316,12 +342,13 @@ func (discard) Write(p []byte) (int, error) { return len(p), nil }
 // A line costs few allocations.
 func TestMessageLineAllocations(t *testing.T) {
 	smtptest.Unraced(t, "a sync.Pool forgets on purpose")
-	r := New(nil, config.Log{Format: "json"}, nil)
+	ring := NewRing(discard{})
+	defer ring.Close(time.Minute)
+	r := New(ring, config.Log{Format: "json"}, nil)
 	r.SetPrivacy(config.Privacy{Level: "pseudonym", ClientIP: "full"})
 	rec := ordinaryRecord(t)
-	b := make([]byte, 0, keepLine)
-	const most = 5
-	if got := testing.AllocsPerRun(100, func() { b = r.append(b[:0], rec) }); got > most {
+	const most = 24
+	if got := testing.AllocsPerRun(100, func() { r.Record(rec) }); got > most {
 		t.Errorf("%v allocations, want at most %d", got, most)
 	}
 }
