@@ -181,7 +181,7 @@ func (l *Log) ask(ctx context.Context, kind byte, question any, own func(context
 // stores for up to 4 s. Pages that follow each other by Result.Next neither skip nor repeat
 // outcomes while new mail arrives. The error is ErrNext or that of ctx.
 func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
-	l.resolve(ctx, &q)
+	l.resolve(&q)
 	if q.Subject+q.MessageID != "" && len(q.Words)+len(q.Addresses) == 0 {
 		q.Words = []string{noWord}
 	}
@@ -198,7 +198,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Result, error) {
 	var steps [][]byte
 	repeated := map[string]int64{}
 	remembered := int64(0) // since when all pods remember
-	for name, body := range l.ask(ctx, searchCall, searchQuestion{q, q.aliases}, l.answerSearch) {
+	for name, body := range l.ask(ctx, searchCall, q, l.answerSearch) {
 		var a answer
 		if json.Unmarshal(body, &a) != nil || found.add(&a) != nil {
 			result.Pods, result.Uncounted = append(result.Pods, Pod{Name: name}), q.Count
@@ -260,12 +260,11 @@ func sortPods(pods []Pod) {
 }
 
 func (l *Log) answerSearch(ctx context.Context, body []byte) []byte {
-	var q searchQuestion
+	var q Query
 	if json.Unmarshal(body, &q) != nil {
 		return nil
 	}
-	q.aliases = q.Aliases
-	a, err := l.ring.search(ctx, &q.Query)
+	a, err := l.ring.search(ctx, &q)
 	if err != nil {
 		return nil
 	}

@@ -1,25 +1,16 @@
 package tracking
 
-import (
-	"context"
-	"slices"
-
-	"sluice/internal/parse/mailquery"
-)
-
-// A searchQuestion is a Query as pods send it.
-type searchQuestion struct {
-	Query
-	Aliases map[string][]string `json:",omitempty"`
-}
+import "slices"
 
 // resolve sets the aliases and the tenures of a query.
-func (l *Log) resolve(ctx context.Context, q *Query) {
+func (l *Log) resolve(q *Query) {
 	limited := slices.Clone(q.Owners)
-	q.aliases = map[string][]string{}
-	for _, address := range append([]string{q.Rcpt, q.From}, q.Addresses...) {
-		if aliases := mailquery.AliasesOf(ctx, address); len(aliases) > 0 {
-			q.aliases[address], limited = aliases, append(limited, aliases...)
+	q.Aliases = map[string][]string{}
+	if q.AliasesOf != nil {
+		for _, address := range append([]string{q.Rcpt, q.From}, q.Addresses...) {
+			if aliases := q.AliasesOf(address); len(aliases) > 0 {
+				q.Aliases[address], limited = aliases, append(limited, aliases...)
+			}
 		}
 	}
 	q.Tenures = l.findTenures(limited...)
@@ -32,7 +23,7 @@ type party []ownerFilter
 func newParty(text string, q *Query, h []*hasher) party {
 	p := party{newOwnerFilter(text, nil, h)}
 	p[0].subdomains = true
-	for _, alias := range q.aliases[text] {
+	for _, alias := range q.Aliases[text] {
 		p = append(p, newOwnerFilter(alias, q.Tenures[alias], h))
 	}
 	return p

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/parse/mailquery"
 	"sluice/internal/testkit/smtptest"
 )
 
@@ -19,9 +18,9 @@ func TestAliasesWidenOnlyTheSearchTerm(t *testing.T) {
 	logs[0].ring.config.TenureOf = func(owner string) *Tenure {
 		return map[string]*Tenure{"left@school.test": {"school", noon.Add(time.Hour)}}[owner]
 	}
-	ctx := mailquery.WithAliases(t.Context(), func(address string) []string {
+	aliasesOf := func(address string) []string {
 		return map[string][]string{ann: {"lee@school.test", "left@school.test"}}[address]
-	})
+	}
 	for _, c := range []struct {
 		q    Query
 		want []string
@@ -32,7 +31,8 @@ func TestAliasesWidenOnlyTheSearchTerm(t *testing.T) {
 		{Query{Owners: []string{ann}, Rcpt: ann}, []string{"ann"}},
 		{Query{Owners: []string{"tenant:clinic", "tom@school.test"}, Rcpt: ann}, nil},
 	} {
-		found, err := logs[0].Search(ctx, c.q)
+		c.q.AliasesOf = aliasesOf
+		found, err := logs[0].Search(t.Context(), c.q)
 		var got []string
 		for _, o := range found.Mail {
 			got = append(got, o.ID)

@@ -76,7 +76,11 @@ type Query struct {
 	// Result.Unfinished. Zero, or with IDs: no bound.
 	Depth int `json:",omitempty"`
 
-	aliases map[string][]string // of Rcpt, From and Addresses; Log.Search sets them
+	// AliasesOf, if not nil, returns the other addresses for which Rcpt, From or one of Addresses stands. Each visitor
+	// may know others. It must be safe for several goroutines.
+	AliasesOf func(address string) []string `json:"-"`
+	// Aliases has its results, for the other pods. Log.Search sets them.
+	Aliases map[string][]string `json:",omitempty"`
 }
 
 const (

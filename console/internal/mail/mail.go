@@ -288,7 +288,6 @@ const (
 )
 
 func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
-	q = c.withAliases(q)
 	now := c.rights.NowFor(q.Who)
 	place, others, err := cutWavePlace(fields)
 	if err != nil {
@@ -301,6 +300,7 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 	if query.Owners, err = c.rights.NarrowOwners(q, fields.Get("tenant")); err != nil {
 		return nil, err
 	}
+	query.AliasesOf = func(text string) []string { return c.listAliases(q.Who, text) }
 	if len(listWaveFields(others)) > 0 {
 		return c.findWave(q, query, place, others)
 	}
@@ -370,21 +370,17 @@ func (c *Pages) search(q *web.Call, fields url.Values) (*MailPage, error) {
 	return page, nil
 }
 
-// withAliases returns a call whose searches take a mailbox for the addresses that it has as a scope. An alias or a + form
+// listAliases returns the other addresses that a mailbox has as a scope, for a search. An alias or a + form
 // stands only for itself, and so does a mailbox that the visitor may not see.
-func (c *Pages) withAliases(q *web.Call) *web.Call {
-	wider := *q
-	wider.Request = q.WithContext(mailquery.WithAliases(q.Context(), func(text string) []string {
-		address, err := mailaddr.Normal(text)
-		if err != nil {
-			return nil
-		}
-		if mailbox, _ := c.rights.Owner(q.Who, address); mailbox != address {
-			return nil
-		}
-		return slices.DeleteFunc(slices.Clone(c.rights.OwnersIn(q.Who, address)), func(a string) bool { return a == address })
-	}))
-	return &wider
+func (c *Pages) listAliases(p *web.Person, text string) []string {
+	address, err := mailaddr.Normal(text)
+	if err != nil {
+		return nil
+	}
+	if mailbox, _ := c.rights.Owner(p, address); mailbox != address {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(c.rights.OwnersIn(p, address)), func(a string) bool { return a == address })
 }
 
 // refreshField is in the header of the requests with which a page fetches new rows. They need no numbers for the tabs.

@@ -270,7 +270,7 @@ func (c *Pages) findRowsOf(q *web.Call, w *wave, asked tracking.Query) (tracking
 
 // findReleases returns the deliveries of those copies that the vault had taken. They have ids of their own, and no sketch.
 func (c *Pages) findReleases(q *web.Call, w *wave, of tracking.Query, copies []tracking.Outcome) (all tracking.Result, _ error) {
-	query := tracking.Query{Owners: of.Owners, Rcpt: of.Rcpt, Verdict: "delivered", Attempts: true, Limit: web.MaxRows}
+	query := tracking.Query{Owners: of.Owners, Rcpt: of.Rcpt, AliasesOf: of.AliasesOf, Verdict: "delivered", Attempts: true, Limit: web.MaxRows}
 	for i := range copies {
 		for _, s := range copies[i].Steps {
 			if s.State == retries.Stored {
