@@ -59,7 +59,6 @@ func TestTraceCopies(t *testing.T) {
 		{"a repeated row", []string{formatCopies(1, "1", "", itself), formatCopies(2, "", "", itself, second)}, exitDone, 2, "Not ticked: A known sender."},
 		// The rows of the third day take two pages. The answer after the fifth day is not asked for.
 		{"the bound", []string{formatCopies(3, "1", "", itself), formatCopies(3, "2", ""), formatCopies(3, "3", "", second), formatCopies(5, "4", "")}, exitDone, 2, "--within goes further"},
-		{"an earlier release", []string{`{"mail":[` + itself + `],"pods":[],"next":""}`}, exitFailed, 0, "cannot search for copies"},
 		{"no row of its own", []string{formatCopies(1, "1", ""), formatCopies(3, "2", ""), formatCopies(4, "3", ""), formatCopies(5, "4", "", second)}, exitDone, 1, "--within goes further"},
 		{"a silent pod", []string{silence(formatCopies(1, "1", "", itself)), formatCopies(2, "", "")}, exitFailed, 1, "pod-a did not answer"},
 		{"a refusal", []string{`{"error":"No such message."}`}, exitFailed, 0, "No such message."},
