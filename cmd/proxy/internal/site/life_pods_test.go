@@ -17,6 +17,7 @@ import (
 	"sluice/config"
 	"sluice/console"
 	"sluice/internal/store/storemark"
+	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultaccess"
 	"sluice/internal/vault/vaultmail"
@@ -81,7 +82,7 @@ func (l *life) start(i int) {
 	if p.vault, err = vault.New(vault.Options{Stores: stores, Now: clock.Earliest, Latest: clock.Latest, Stamp: p.Stamp, Settings: vault.Settings{Keys: []string{lifeVaultKey}}}); err != nil {
 		l.fail("%v", err)
 	}
-	p.Parts = Parts{Log: log, Server: acceptingServer{}, Vault: p.vault, Renewed: func(_, _ *State) {}, Commanded: func() []console.Commanded { return nil }}
+	p.Parts = Parts{Log: log, Server: acceptingServer{}, Vault: p.vault, Renewed: func(_, _ *State) {}, Commanded: func() []backend.Commanded { return nil }}
 	p.courier = &vaultmail.Courier{Vault: p.vault, Send: l.take, Policy: p.Policy, Ledger: p.Ledger(), Sender: p.Sender}
 	keeper := historyKeeper{}
 	tracking.NewLog(l.history, keeper, nil)
@@ -94,8 +95,8 @@ func (l *life) start(i int) {
 	})
 	p.console = console.New(console.Config{
 		Site: p.Site, Mail: mail, Book: p.Book(), Desk: desk, Keys: lifeKeys, URL: "http://localhost", Now: l.now, Log: log, Operators: p.Operators,
-		Tokens: func() []console.Token {
-			return []console.Token{{Name: "ops", Token: strings.TrimPrefix(operatorToken, "Bearer "), Role: "operator"}}
+		Tokens: func() []backend.Token {
+			return []backend.Token{{Name: "ops", Token: strings.TrimPrefix(operatorToken, "Bearer "), Role: "operator"}}
 		},
 	})
 	p.reload(conf)
