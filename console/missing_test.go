@@ -17,8 +17,8 @@ import (
 // A patchyMail is a halfMail for the page of senders and for comparisons.
 type patchyMail struct{ web.Mail }
 
-func (m patchyMail) FindRecent(ctx context.Context, id string) (*tracking.Outcome, []tracking.Pod) {
-	o, _ := m.Mail.FindRecent(ctx, id)
+func (m patchyMail) Recent(ctx context.Context, id string) (*tracking.Outcome, []tracking.Pod) {
+	o, _ := m.Mail.Recent(ctx, id)
 	return o, []tracking.Pod{gone}
 }
 
@@ -84,7 +84,7 @@ type rebootedMail struct {
 	searches *int
 }
 
-func (rebootedMail) FindRecent(context.Context, string) (*tracking.Outcome, []tracking.Pod) {
+func (rebootedMail) Recent(context.Context, string) (*tracking.Outcome, []tracking.Pod) {
 	return nil, nil
 }
 

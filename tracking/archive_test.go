@@ -190,7 +190,7 @@ func TestSlowStore(t *testing.T) {
 		if o, _ := l.Get(t.Context(), oldest, everybody...); o == nil {
 			t.Error("the oldest is not found by its id")
 		}
-		if l.Recent(t.Context(), oldest) != nil {
+		if o, _ := l.Recent(t.Context(), oldest); o != nil {
 			t.Error("a stranger can have the stores searched")
 		}
 		s.slow = time.Hour

@@ -305,12 +305,6 @@ const getTimeout = 15 * time.Second
 
 // Recent is Get for anonymous visitors: it sees all owners' mail, but searches only the pods'
 // memory, as stores are slow and may cost money.
-func (l *Log) Recent(ctx context.Context, id string) *Outcome {
-	o, _ := l.FindRecent(ctx, id)
-	return o
-}
-
-// FindRecent is Recent, and also returns the pods that it asked.
-func (l *Log) FindRecent(ctx context.Context, id string) (*Outcome, []Pod) {
+func (l *Log) Recent(ctx context.Context, id string) (*Outcome, []Pod) {
 	return (&Log{ring: l.ring, pods: l.pods}).Get(ctx, id, tenantOwner)
 }

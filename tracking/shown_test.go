@@ -71,7 +71,7 @@ func TestOriginIsAnID(t *testing.T) {
 	for origin, want := range map[string]string{number(7): number(7), "": "", "4F4HGT0NQ0Y68": "", "x own": "", number(7) + " own": "", "<b>.1": ""} {
 		o := ordinary(1, noon)
 		o.Route, o.Relay = policy.OutgoingRoute, Relay{Forwarded: true, Origin: origin}
-		if got := one(Config{}, o).Recent(t.Context(), o.ID).Relay; got != (Relay{Forwarded: true, Origin: want}) {
+		if got, _ := one(Config{}, o).Recent(t.Context(), o.ID); got.Relay != (Relay{Forwarded: true, Origin: want}) {
 			t.Errorf("%q: %+v", origin, got)
 		}
 	}

@@ -85,7 +85,7 @@ func (c *Pages) explainRefusal(q *web.Call) (any, error) {
 // findForSender returns the outcome of a message for anybody who has its id. If there is none, the error
 // says whether that is certain.
 func (c *Pages) findForSender(ctx context.Context, id string) (*tracking.Outcome, error) {
-	o, pods := c.Mail.FindRecent(ctx, id)
+	o, pods := c.Mail.Recent(ctx, id)
 	if o != nil {
 		return o, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"sluice/internal/testkit/smtptest"
+	"sluice/tracking"
 )
 
 // Two sites get the same mail and reports. At one of them Ann releases all that is held for her.
@@ -46,8 +47,11 @@ rules: {sender.first: {score: 1}}
 		}
 		_, id, _ := strings.Cut(s.sendFrom(farServer, "in", from, to, message), "id=")
 		id = strings.Trim(strings.Fields(id)[0], "().,;")
-		smtptest.Await(t, smtptest.Patience, "its story", func() bool { return s.reports.history.Recent(t.Context(), id) != nil })
-		o := s.reports.history.Recent(t.Context(), id)
+		var o *tracking.Outcome
+		smtptest.Await(t, smtptest.Patience, "its story", func() bool {
+			o, _ = s.reports.history.Recent(t.Context(), id)
+			return o != nil
+		})
 		var rules []string
 		for _, f := range o.Findings {
 			rules = append(rules, fmt.Sprintf("%s=%.1f", f.Rule, f.Score))
