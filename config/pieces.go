@@ -3,6 +3,7 @@ package config
 import (
 	"iter"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -42,6 +43,32 @@ func piecesOf(text string, size int) iter.Seq[piece] {
 		yield(next)
 	}
 }
+
+// blankValues returns a file with empty lines in place of the maps and lists below some keys of its top level. If the rest
+// may refer to an anchor in these, it returns the whole file.
+func blankValues(text string, keys []string) string {
+	if len(keys) == 0 {
+		return text
+	}
+	var o outline
+	var rest strings.Builder
+	var anchors [][]string
+	for line := range strings.Lines(text) {
+		o.add(line, 0)
+		if len(o.open) > 1 && slices.Contains(keys, strings.TrimSuffix(o.open[0].lead, ":")) {
+			anchors, line = append(anchors, anchorName.FindAllStringSubmatch(line, -1)...), "\n"
+		}
+		rest.WriteString(line)
+	}
+	aliased := findAliased(rest.String())
+	if slices.ContainsFunc(anchors, func(match []string) bool { return aliased[match[1]] }) {
+		return text
+	}
+	return rest.String()
+}
+
+// anchorName matches what may be an anchor, and its name.
+var anchorName = regexp.MustCompile(`&([^\s,\]}]+)`)
 
 // aliasName matches what may be an alias, and its name.
 var aliasName = regexp.MustCompile(`\*([^\s,\]}]+)`)

@@ -61,14 +61,15 @@ const (
 	aliasedEach = 10
 )
 
-// treeOf parses a YAML file. It returns nil if it reported a syntax error.
-func treeOf(file string, text []byte, ps *Problems) *node {
+// treeOf parses a YAML file, but may leave out the values of some keys of its top level. It returns nil if it
+// reported a syntax error.
+func treeOf(file string, text []byte, ps *Problems, unwanted ...string) *node {
 	_, err := textfile.Decode(text)
 	if wrong, ok := errors.AsType[*textfile.EncodingError](err); ok && wrong.Kind != "" { // unreadable finds the line of a code page
 		ps.errorf(Position{File: file}, "%v", err)
 		return nil
 	}
-	return treeInPieces(file, unifyConfig(text), pieceSize, ps)
+	return treeInPieces(file, blankValues(unifyConfig(text), unwanted), pieceSize, ps)
 }
 
 func treeInPieces(file, text string, size int, ps *Problems) (tree *node) {

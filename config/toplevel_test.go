@@ -1,0 +1,43 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func loadTopLevel(text string) (*File, Problems) {
+	return Load(Source{File: "-", Stdin: strings.NewReader(text)}, nil)
+}
+
+func TestTopLevelIsReadBesideLongKeys(t *testing.T) {
+	const admin = "admin:\n  address: 127.0.0.1:9\n"
+	for name, text := range map[string]string{
+		"after a list":            "tenants:\n- name: a\n  domains: [a.test]\n# admin:\n" + admin,
+		"before a map":            admin + "aliases:\n  a@a.test: b@a.test\n",
+		"a tenant's own key":      "tenants:\n  - name: a\n    admin:\n      address: 127.0.0.1:1\n" + admin,
+		"after brackets":          "routes: [\n{domains: [a.test]},\n]\n" + admin,
+		"an anchor within":        "routes:\n  - servers: [{address: &a \"127.0.0.1:9\"}]\nadmin: {address: *a}\n",
+		"an indented file":        "  tenants:\n    - name: a\n  admin:\n    address: 127.0.0.1:9\n",
+		"a mistake in a long key": "tenants:\n  - name: [a\n" + admin,
+	} {
+		if l, found := loadTopLevel(text); l.Admin.Address != "127.0.0.1:9" {
+			t.Errorf("%s: the address is %q: %v", name, l.Admin.Address, found)
+		}
+	}
+	if _, found := loadTopLevel("tenants:\n  - name: a\n  - name: b\nadmin: {adress: x}\n"); len(found) == 0 || found[0].At.Line != 4 {
+		t.Errorf("got %v, want a problem in line 4", found)
+	}
+}
+
+func TestTopLevelParsesNoTenant(t *testing.T) {
+	const tenants = 2000
+	var text strings.Builder
+	text.WriteString("tenants:\n")
+	for i := range tenants {
+		fmt.Fprintf(&text, "  - {name: t%d, domains: [t%[1]d.test], admins: [it@t%[1]d.test]}\n", i)
+	}
+	if n := testing.AllocsPerRun(1, func() { loadTopLevel(text.String()) }); n > 5*tenants {
+		t.Errorf("%.0f allocations for %d tenants", n, tenants)
+	}
+}
