@@ -15,14 +15,14 @@ import (
 
 // Ask asks a server of a route whether it accepts mail for a mailbox, and returns its
 // reply to RCPT. If there is none, the Reply is ours and says why. No message follows.
-func (s *Server) Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox) wire.Reply {
+// series shares a transaction with other calls, and the caller closes it. It may be nil.
+func (s *Server) Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox, series *inquiry.Series) wire.Reply {
 	s.init()
 	var asker *upstream.Client
 	if rt.Identity == policy.IdentityProxyV1 || rt.Identity == policy.IdentityProxyV2 {
 		// As for our own mail. Anybody can make us ask, by the sign-in page, and refusals would get our real address banned.
 		asker = &upstream.Client{Addr: thisHost, Local: thisHost}
 	}
-	series := inquiry.From(ctx)
 	if series == nil {
 		series = new(inquiry.Series)
 		defer series.Close()

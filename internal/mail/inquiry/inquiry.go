@@ -16,19 +16,6 @@ type Series struct {
 	accepted *policy.Route // of the recipients that the server has accepted; nil: no transaction is open
 }
 
-type seriesKey struct{}
-
-// With returns a context in which Ask uses s. The caller closes s.
-func With(ctx context.Context, s *Series) context.Context {
-	return context.WithValue(ctx, seriesKey{}, s)
-}
-
-// From returns the Series of With, or nil.
-func From(ctx context.Context) *Series {
-	s, _ := ctx.Value(seriesKey{}).(*Series)
-	return s
-}
-
 // IsOpenFor reports whether a recipient of a route would join the open transaction.
 func (s *Series) IsOpenFor(rt *policy.Route) bool {
 	return s.accepted != nil && s.accepted.Name == rt.Name && s.accepted.TLS == rt.TLS

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"sluice/internal/mail/inquiry"
 	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -58,6 +59,6 @@ func TestMailboxIsUnknownWithoutItsServer(t *testing.T) {
 
 type downServer struct{ mailServer }
 
-func (downServer) Ask(context.Context, *policy.Route, policy.Mailbox) wire.Reply {
+func (downServer) Ask(context.Context, *policy.Route, policy.Mailbox, *inquiry.Series) wire.Reply {
 	return wire.Reply{Code: 451, Enhanced: "4.2.0", Text: "<ann@y.test> later"}
 }

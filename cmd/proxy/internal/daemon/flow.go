@@ -52,7 +52,7 @@ func (f *mailFlow) open(server mailServer, shelving *shelving, pod *pod, keeper 
 				f.watch.Probe(f.site.Policy(), time.Now(), func(rt *policy.Route, to policy.Mailbox) wire.Reply {
 					ctx, cancel := context.WithTimeout(ctx, timedWait)
 					defer cancel()
-					return server.Ask(ctx, rt, to)
+					return server.Ask(ctx, rt, to, nil)
 				})
 			})
 		}),

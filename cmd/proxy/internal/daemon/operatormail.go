@@ -77,7 +77,7 @@ func (m *staffMailer) knock(ctx context.Context) bool {
 	return slices.ContainsFunc(m.site.Operators(), func(address string) bool {
 		to, _ := policy.ParseMailbox(address) // the file's check has parsed it
 		route := m.site.Policy().Route(to.Domain)
-		return route == nil || route.IsVault() || m.server.Ask(ctx, route, to).Class() != 4
+		return route == nil || route.IsVault() || m.server.Ask(ctx, route, to, nil).Class() != 4
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/cmd/proxy/internal/process"
 	"sluice/config"
+	"sluice/internal/mail/inquiry"
 	"sluice/internal/testkit/proxytest"
 	"sluice/policy"
 	"sluice/stream"
@@ -55,9 +56,11 @@ func (f *fakeServer) Sessions() int                   { return f.sessions }
 func (f *fakeServer) Reloaded()                       { f.mu.Lock(); f.reloads++; f.mu.Unlock() }
 func (f *fakeServer) Servers() []upstream.ServerState { return nil }
 func (f *fakeServer) SendersHidden() bool             { return false }
-func (f *fakeServer) Ask(context.Context, *policy.Route, policy.Mailbox) wire.Reply {
+func (f *fakeServer) Ask(context.Context, *policy.Route, policy.Mailbox, *inquiry.Series) wire.Reply {
 	return wire.Reply{Code: 250}
 }
+
+func (*fakeServer) Reach(context.Context, *policy.Route, string) error { return nil }
 func (f *fakeServer) Deliver(context.Context, policy.Mailbox, policy.Mailbox, []byte) wire.Reply {
 	return wire.Reply{Code: 250}
 }

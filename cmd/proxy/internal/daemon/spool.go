@@ -16,7 +16,6 @@ import (
 	"sluice/internal/problem/flow"
 	"sluice/internal/problem/lasthour"
 	"sluice/internal/vault/spool"
-	"sluice/policy"
 	"sluice/stream"
 	"sluice/stream/wire"
 )
@@ -32,9 +31,7 @@ func (s *shelving) openSpool(here *site.Site, pod *pod, stores *storage, server 
 		Refused:   traffic.CountRefused,
 		Setup:     func() *stream.Setup { return here.State().Setup },
 		Ready:     func() bool { return phase.unready.Load() == nil && !phase.stopping.Load() },
-		Reach: func(ctx context.Context, rt *policy.Route, domain string) error {
-			return server.(*stream.Server).Reach(ctx, rt, domain)
-		},
+		Reach:     server.Reach,
 	})
 	return service{
 		run:    s.spool.Run,

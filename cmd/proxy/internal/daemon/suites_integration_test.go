@@ -99,7 +99,7 @@ func TestRecipesForMailcowAndDockerMailserver(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := startFrontedSuite(t, suite, recipe, "proxy_v2")
 			for i := range 7 { // as the sign-in page asks for anybody
-				if r := f.server.Ask(t.Context(), f.site.Policy().Route("y.test"), policy.Mailbox{Local: fmt.Sprint("guess", i), Domain: "y.test"}); r.Code != 550 {
+				if r := f.server.Ask(t.Context(), f.site.Policy().Route("y.test"), policy.Mailbox{Local: fmt.Sprint("guess", i), Domain: "y.test"}, nil); r.Code != 550 {
 					t.Fatal(r)
 				}
 			}

@@ -55,7 +55,7 @@ func (s *Site) TestRecipients(ctx context.Context, domain string) backend.Check 
 	if route == nil {
 		return say(false, "No route takes mail for %s.", domain)
 	}
-	reply := s.Parts.Server.Ask(ctx, route, unknown)
+	reply := s.Parts.Server.Ask(ctx, route, unknown, nil)
 	said := fmt.Sprint(reply.Code, " ", wire.OneLine(reply.Text, maxCause))
 	if reply.Enhanced == wire.ReplyInsecure.Enhanced {
 		for _, server := range route.Servers {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/internal/mail/inquiry"
 	"sluice/internal/vault"
 	"sluice/internal/vault/vaultmail"
 	"sluice/policy"
@@ -280,13 +281,15 @@ func TestAliasDomainsListsClaimNothing(t *testing.T) {
 // A strictServer knows only the mailboxes whose names begin with a k.
 type strictServer struct{ refusals *int }
 
-func (s strictServer) Ask(_ context.Context, _ *policy.Route, to policy.Mailbox) wire.Reply {
+func (s strictServer) Ask(_ context.Context, _ *policy.Route, to policy.Mailbox, _ *inquiry.Series) wire.Reply {
 	if strings.HasPrefix(to.Local, "k") {
 		return wire.Reply{Code: 250}
 	}
 	*s.refusals++
 	return wire.Reply{Code: 550, Enhanced: "5.1.1", Text: "User unknown"}
 }
+
+func (strictServer) Reach(context.Context, *policy.Route, string) error { return nil }
 
 func TestPreviewNamesUnknownMainAddresses(t *testing.T) {
 	const preview = "GET /domains/b.test/alias?of=a.test"

@@ -82,7 +82,7 @@ func (t mailboxTest) offer(ctx context.Context, m policy.Mailbox) probeReply {
 		route := routeToTyped(t.state.Setup.Policy.Route(m.Domain), t.site.fileRoute(t.state, m.Domain), t.ServerTest)
 		p := probe{server: t.Server, domain: m.Domain, local: m.Local, route: route}
 		t.site.probed.takeSession(p)
-		return probeReply{Reply: t.site.ask(ctx, p), domain: m.Domain, at: time.Now()}, nil
+		return probeReply{Reply: t.site.ask(ctx, p, nil), domain: m.Domain, at: time.Now()}, nil
 	})
 	return reply.(probeReply)
 }

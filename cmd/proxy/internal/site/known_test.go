@@ -15,6 +15,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/internal/cluster/pace"
+	"sluice/internal/mail/inquiry"
 	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/settings"
@@ -30,7 +31,7 @@ type emptyServer struct {
 	tarpit  time.Duration // is added to that moment
 }
 
-func (s *emptyServer) Ask(ctx context.Context, _ *policy.Route, to policy.Mailbox) wire.Reply {
+func (s *emptyServer) Ask(ctx context.Context, _ *policy.Route, to policy.Mailbox, _ *inquiry.Series) wire.Reply {
 	s.asked.Add(1)
 	if !pace.Sleep(ctx, time.Millisecond+s.tarpit) {
 		return wire.ReplyUnreachable
@@ -40,6 +41,8 @@ func (s *emptyServer) Ask(ctx context.Context, _ *policy.Route, to policy.Mailbo
 	}
 	return wire.Reply{Code: 550, Enhanced: "5.1.1", Text: "No such user"}
 }
+
+func (*emptyServer) Reach(context.Context, *policy.Route, string) error { return nil }
 
 // A typedSite has the domains a.test and b.test, a history, and an emptyServer for people to type.
 type typedSite struct {

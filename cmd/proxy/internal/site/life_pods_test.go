@@ -16,6 +16,7 @@ import (
 	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
 	"sluice/console"
+	"sluice/internal/mail/inquiry"
 	"sluice/internal/store/storemark"
 	"sluice/internal/ui/backend"
 	"sluice/internal/vault"
@@ -242,6 +243,8 @@ func (l *life) take(_ context.Context, m stream.Sending) ([]wire.Reply, error) {
 
 type acceptingServer struct{}
 
-func (acceptingServer) Ask(context.Context, *policy.Route, policy.Mailbox) wire.Reply {
+func (acceptingServer) Ask(context.Context, *policy.Route, policy.Mailbox, *inquiry.Series) wire.Reply {
 	return wire.Reply{Code: 250}
 }
+
+func (acceptingServer) Reach(context.Context, *policy.Route, string) error { return nil }

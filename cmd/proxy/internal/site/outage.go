@@ -56,11 +56,10 @@ func (s *Site) warnOfOutageAddress(owner string) []string {
 
 // ServersAnswer connects to a tenant's servers, and reports whether each of its routes has one that works.
 func (s *Site) ServersAnswer(ctx context.Context, tenant string) bool {
-	server, can := s.Parts.Server.(reacher)
 	state, tried := s.State(), map[*policy.Route]bool{}
 	for _, domain := range s.routedDomains(state, policy.TenantOwner+tenant) {
 		route := state.Setup.Policy.Route(domain)
-		if can && !tried[route] && server.Reach(ctx, route, domain) != nil {
+		if !tried[route] && s.Parts.Server.Reach(ctx, route, domain) != nil {
 			return false
 		}
 		tried[route] = true

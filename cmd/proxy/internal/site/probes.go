@@ -134,8 +134,8 @@ func countRefusals(replies []probeReply) (n int) {
 }
 
 // ask sends a probe, and remembers the reply.
-func (s *Site) ask(ctx context.Context, p probe) wire.Reply {
-	r := s.Parts.Server.Ask(ctx, p.route, p.recipient())
+func (s *Site) ask(ctx context.Context, p probe, series *inquiry.Series) wire.Reply {
+	r := s.Parts.Server.Ask(ctx, p.route, p.recipient(), series)
 	if !isUnanswered(r) {
 		s.probed.add(p, r)
 	}
@@ -164,7 +164,7 @@ func (s *Site) askSparingly(ctx context.Context, series *inquiry.Series, p probe
 	if !isOpen && !s.probed.takeSession(p) {
 		return r, whySessions
 	}
-	switch r = s.ask(inquiry.With(ctx, series), p); {
+	switch r = s.ask(ctx, p, series); {
 	case ctx.Err() != nil:
 		return r, whyLate
 	case isOpen && (r.Code == 452 || isUnanswered(r)):

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"sluice/internal/mail/inquiry"
 	"sluice/policy"
 	"sluice/stream/wire"
 )
@@ -14,10 +15,12 @@ import (
 // A slowServer never answers in time.
 type slowServer struct{}
 
-func (slowServer) Ask(ctx context.Context, _ *policy.Route, _ policy.Mailbox) wire.Reply {
+func (slowServer) Ask(ctx context.Context, _ *policy.Route, _ policy.Mailbox, _ *inquiry.Series) wire.Reply {
 	<-ctx.Done()
 	return wire.ReplyUnreachable
 }
+
+func (slowServer) Reach(context.Context, *policy.Route, string) error { return nil }
 
 func TestGivingUpCostsASessionButIsNoRefusal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -88,7 +88,7 @@ func (s *Site) testTyped(ctx context.Context, p probe, others []string) (lacksPo
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
 	s.probed.takeSession(p) // it leaves fewer for the tests that only warn
-	r := s.ask(ctx, p)
+	r := s.ask(ctx, p, nil)
 	if bounce.AcceptsDomain(r) {
 		return r.Class() == 5, nil
 	}
@@ -115,7 +115,7 @@ func (s *Site) testTyped(ctx context.Context, p probe, others []string) (lacksPo
 		if len(refusals) >= maxRefusals {
 			return false, leaveOut(whyRefusals)
 		}
-		switch r := s.ask(ctx, probe{server: p.server, domain: domain, route: p.route}); {
+		switch r := s.ask(ctx, probe{server: p.server, domain: domain, route: p.route}, nil); {
 		case bounce.AcceptsDomain(r):
 			return r.Class() == 5, nil
 		case ctx.Err() != nil:
@@ -127,16 +127,10 @@ func (s *Site) testTyped(ctx context.Context, p probe, others []string) (lacksPo
 	return false, refused
 }
 
-// A reacher is a Server that can open a session without a message.
-type reacher interface {
-	Reach(ctx context.Context, rt *policy.Route, domain string) error
-}
-
 // FindTLSFault connects to one server of a route, and returns why its TLS is not what the route demands. It returns ""
 // if there is another fault, or none.
 func (s *Site) FindTLSFault(ctx context.Context, route *policy.Route, address string) string {
-	server, can := s.Parts.Server.(reacher)
-	if !can || route == nil || ctx.Err() != nil {
+	if route == nil || ctx.Err() != nil {
 		return ""
 	}
 	one := *route
@@ -144,7 +138,7 @@ func (s *Site) FindTLSFault(ctx context.Context, route *policy.Route, address st
 	if len(one.Servers) == 0 {
 		return ""
 	}
-	if fault, is := errors.AsType[*wire.ReplyError](server.Reach(ctx, &one, "")); is && fault.Reply == wire.ReplyInsecure && fault.Err != nil && ctx.Err() == nil {
+	if fault, is := errors.AsType[*wire.ReplyError](s.Parts.Server.Reach(ctx, &one, "")); is && fault.Reply == wire.ReplyInsecure && fault.Err != nil && ctx.Err() == nil {
 		return wire.OneLine(fault.Err.Error(), maxCause)
 	}
 	return ""

@@ -21,6 +21,7 @@ import (
 	"sluice/config"
 	"sluice/dns"
 	"sluice/internal/filter/abuse"
+	"sluice/internal/mail/inquiry"
 	"sluice/internal/problem"
 	"sluice/internal/stats"
 	"sluice/internal/tenant/audit"
@@ -102,7 +103,8 @@ func (s *Site) Manual() fs.FS { return s.Parts.Manual }
 
 // A Server asks mail servers whether they take a recipient. *stream.Server implements it.
 type Server interface {
-	Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox) wire.Reply
+	Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox, series *inquiry.Series) wire.Reply
+	Reach(ctx context.Context, rt *policy.Route, domain string) error
 }
 
 // Open returns a Site whose book has these settings, but for Changed and Reader. The caller runs the Book.

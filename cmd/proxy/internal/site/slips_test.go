@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/internal/mail/inquiry"
 	"sluice/internal/vault"
 	"sluice/policy"
 	"sluice/stream/wire"
@@ -28,7 +29,7 @@ const (
 // A typoServer rejects typo@, defers down@, and counts the questions.
 type typoServer struct{ asked *int }
 
-func (s typoServer) Ask(_ context.Context, _ *policy.Route, to policy.Mailbox) wire.Reply {
+func (s typoServer) Ask(_ context.Context, _ *policy.Route, to policy.Mailbox, _ *inquiry.Series) wire.Reply {
 	*s.asked++
 	switch to.Local {
 	case "typo":
@@ -38,6 +39,8 @@ func (s typoServer) Ask(_ context.Context, _ *policy.Route, to policy.Mailbox) w
 	}
 	return wire.Reply{Code: 250}
 }
+
+func (typoServer) Reach(context.Context, *policy.Route, string) error { return nil }
 
 // withAdmin is withTwoAddresses with all rights for the admin, a second tenant and a typoServer.
 func withAdmin(t *testing.T, f func(l *life, it string, asked *int)) {

@@ -162,7 +162,7 @@ func (s *Site) Takes(ctx context.Context, address string, isNew bool) (bool, err
 	if rt == nil {
 		return false, nil
 	}
-	r := s.Parts.Server.Ask(ctx, rt, to)
+	r := s.Parts.Server.Ask(ctx, rt, to, nil)
 	if r.Class() == 4 || r.Class() == 5 && in.Incomplete() {
 		return false, fmt.Errorf("route %s: %d %s", rt.Name, r.Code, r.Enhanced)
 	}
