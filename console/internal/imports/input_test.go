@@ -14,6 +14,8 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
+	"sluice/internal/tenant/audit"
+	"sluice/internal/ui/backend"
 	"sluice/internal/ui/language"
 )
 
@@ -41,7 +43,7 @@ func TestPackedImportWaitsForItsTurn(t *testing.T) {
 		}
 		return nil, err
 	}
-	handler = web.NewHandler(web.NewCore(&web.Config{URL: "https://filter.example.test", Log: slog.Default()}, nil), web.Subject{Endpoints: []web.Endpoint{
+	handler = web.NewHandler(web.NewCore(&web.Config{Site: idleSite{}, URL: "https://filter.example.test", Log: slog.Default()}, nil), web.Subject{Endpoints: []web.Endpoint{
 		{Method: "POST", Path: "/lists/{owner}", Serve: unpack, API: true},
 		{Method: "POST", Path: "/settings/{owner}", Serve: holdTurn, API: true},
 	}})
@@ -88,3 +90,10 @@ func TestRefusedFileNamesTheCause(t *testing.T) {
 		}
 	}
 }
+
+// An idleSite has what a stranger's request needs.
+type idleSite struct{ backend.Site }
+
+func (idleSite) Refresh()            {}
+func (idleSite) Incomplete() bool    { return false }
+func (idleSite) Trail() *audit.Trail { return nil }
