@@ -318,7 +318,7 @@ func testNoteOfABlockIsBounded(t *testing.T) {
 	for i := range remedy.MostGaps + 5 {
 		allowed = append(allowed, settings.Change{Owner: fmt.Sprintf("u%d@annex.test", i), Kind: settings.Allow, Name: kim.author, Value: "yes"})
 	}
-	if err := s.w.book.Put(t.Context(), "it", allowed...); err != nil {
+	if err := s.w.book.Put(t.Context(), settings.Author{Name: "it"}, allowed...); err != nil {
 		t.Fatal(err)
 	}
 	admin := s.w.as("user", "it@school.test")

@@ -259,7 +259,7 @@ func TestRenamingGivesNoOperatorASecondFactor(t *testing.T) {
 	w, factors := newFactorWorld(t)
 	a := w.byMail(schoolAdmin).enrol()
 	carried, _ := factors.Factors().Authenticator(schoolAdmin)
-	if err := w.book.Put(t.Context(), schoolAdmin, settings.Change{Owner: schoolHelp, Kind: factor.Kind, Value: carried}); err != nil {
+	if err := w.book.Put(t.Context(), settings.Author{Name: schoolAdmin}, settings.Change{Owner: schoolHelp, Kind: factor.Kind, Value: carried}); err != nil {
 		t.Fatal(err)
 	}
 	v := w.byMail(schoolHelp)
@@ -277,7 +277,7 @@ func TestAppointmentsRestrictNobodyElsewhere(t *testing.T) {
 	help.enrol()
 	factors.file["clinic"] = true
 	for _, address := range []string{schoolAdmin, schoolHelp} {
-		if err := w.book.Put(t.Context(), "it@clinic.test", settings.Change{Owner: "tenant:clinic", Kind: settings.Helpdesk, Name: address, Value: "yes"}); err != nil {
+		if err := w.book.Put(t.Context(), settings.Author{Name: "it@clinic.test"}, settings.Change{Owner: "tenant:clinic", Kind: settings.Helpdesk, Name: address, Value: "yes"}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -317,7 +317,7 @@ func TestAnAppointmentGivesNoSayOverAFactor(t *testing.T) {
 	const doctor = "dr@clinic.test"
 	w, _ := newFactorWorld(t)
 	appoint := func(tenant, value string) {
-		if err := w.book.Put(t.Context(), "it", settings.Change{Owner: "tenant:" + tenant, Kind: settings.Helpdesk, Name: doctor, Value: value}); err != nil {
+		if err := w.book.Put(t.Context(), settings.Author{Name: "it"}, settings.Change{Owner: "tenant:" + tenant, Kind: settings.Helpdesk, Name: doctor, Value: value}); err != nil {
 			t.Fatal(err)
 		}
 	}

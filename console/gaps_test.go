@@ -94,7 +94,7 @@ func TestLinkAfterTheDecision(t *testing.T) {
 	w.ring.Add(delivered)
 	wantTexts(t, text(w.stranger().get(offer)), []string{"This message was delivered"})
 	wantTexts(t, text(w.as("user", "ann@school.test").get("/quarantine")), []string{"Delivered today, "}, "on its way")
-	if err := w.book.Put(t.Context(), "ann", settings.Change{Owner: "ann@school.test", Kind: settings.Delete, Name: delivered.Hold, Value: "yes"}); err != nil {
+	if err := w.book.Put(t.Context(), settings.Author{Name: "ann"}, settings.Change{Owner: "ann@school.test", Kind: settings.Delete, Name: delivered.Hold, Value: "yes"}); err != nil {
 		t.Fatal(err)
 	}
 	wantTexts(t, text(w.stranger().get(offer)), []string{"no longer held"}, "No subject", "Deliver to my inbox")

@@ -226,7 +226,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 		set, removed := c.change(), c.change()
 		removed.Value = ""
 		for _, change := range []settings.Change{set, removed} { // past the gate, as a value of long ago may be any
-			if err := v.w.book.Book.Put(v.w.t.Context(), "somebody", change); err != nil {
+			if err := v.w.book.Book.Put(v.w.t.Context(), settings.Author{Name: "somebody"}, change); err != nil {
 				v.w.t.Fatal(err)
 			}
 		}
@@ -275,7 +275,7 @@ func newGateWorld(t *testing.T) (w *world, browsers map[rune]*visitor, link stri
 // begin begins with a book in which only one visitor was appointed.
 func (w *world) begin() {
 	w.book.Book = settings.Open(settings.Config{Now: w.now})
-	if err := w.book.Book.Put(w.t.Context(), "ops", settings.Change{Owner: "tenant:", Kind: settings.Admin, Name: visitors['p'], Value: "yes"}); err != nil {
+	if err := w.book.Book.Put(w.t.Context(), settings.Author{Name: "ops"}, settings.Change{Owner: "tenant:", Kind: settings.Admin, Name: visitors['p'], Value: "yes"}); err != nil {
 		w.t.Fatal(err)
 	}
 }

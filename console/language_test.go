@@ -218,7 +218,7 @@ func TestMailsHaveLanguageAndBrand(t *testing.T) {
 	w.fill()
 	w.setSite(brandedSite{w.site})
 	w.desk.Site = plannedSite{deskSite{w.site}, "ja", testBrand}
-	if err := w.book.Put(t.Context(), ann, settings.Change{Owner: ann, Kind: settings.Language, Value: "ja"}); err != nil {
+	if err := w.book.Put(t.Context(), settings.Author{Name: ann}, settings.Change{Owner: ann, Kind: settings.Language, Value: "ja"}); err != nil {
 		t.Fatal(err)
 	}
 	for name, send := range map[string]func(){
@@ -262,7 +262,7 @@ func TestMailsHaveLanguageAndBrand(t *testing.T) {
 func TestBrandNameStaysInItsField(t *testing.T) {
 	w := newWorld(t)
 	for _, typed := range []string{oddName, "Müller, \"Mail\" <a@b.test>\nBcc: c@d.test", strings.Repeat("北", 80)} {
-		if err := w.book.Put(t.Context(), ann, settings.Change{Owner: "tenant:school", Kind: settings.Brand, Name: "name", Value: typed}); err != nil {
+		if err := w.book.Put(t.Context(), settings.Author{Name: ann}, settings.Change{Owner: "tenant:school", Kind: settings.Brand, Name: "name", Value: typed}); err != nil {
 			t.Fatal(err)
 		}
 		raw, err := w.signin.LinkMail(ann, "", language.Named("ja"))

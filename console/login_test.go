@@ -129,7 +129,7 @@ func TestLinksGoToAHundredOutsideAddressesOfATenant(t *testing.T) {
 	w.setSite(relayingSite{w.Site})
 	appoint := func(tenant, address string) {
 		change := settings.Change{Owner: "tenant:" + tenant, Kind: settings.Helpdesk, Name: address, Value: "yes"}
-		if err := w.book.Put(t.Context(), "it", change); err != nil {
+		if err := w.book.Put(t.Context(), settings.Author{Name: "it"}, change); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -106,7 +106,7 @@ func TestEveryFormSentTwiceActsOnce(t *testing.T) {
 				w.as("operator", "").want(200, "PUT /tenants/shop {}")
 			}
 			addFactors(w.Console, w.book.Book)
-			if err := w.book.Put(t.Context(), ann, settings.Change{Owner: ann, Kind: settings.Block, Name: "old.test", Value: "yes"}); err != nil {
+			if err := w.book.Put(t.Context(), settings.Author{Name: ann}, settings.Change{Owner: ann, Kind: settings.Block, Name: "old.test", Value: "yes"}); err != nil {
 				t.Fatal(err)
 			}
 			known := strings.NewReplacer("HELD", w.put(vault.Held, ann, "Offer"), "COPY", w.put(vault.Copy, ann, "Trip"),

@@ -49,7 +49,7 @@ func (s *judgingSite) Adviser() remedy.Adviser {
 }
 
 func (s *judgingSite) set(owner, list, entry, value string) {
-	if err := s.w.book.Put(context.Background(), "it", settings.Change{Owner: owner, Kind: list, Name: entry, Value: value}); err != nil {
+	if err := s.w.book.Put(context.Background(), settings.Author{Name: "it"}, settings.Change{Owner: owner, Kind: list, Name: entry, Value: value}); err != nil {
 		s.w.t.Fatal(err)
 	}
 }

@@ -102,7 +102,7 @@ func (w *stocked) addChanges() {
 		{Owner: "school.test", Kind: backend.AppealKind, Name: "anns", Value: "4F4HGT0NQ0Y6J.1"},
 		{Owner: policy.Everybody, Kind: backend.RejectionKind, Name: "4F4HGT0NQ0Y7B.1", Value: "yes"},
 	} {
-		if err := w.book.Put(context.Background(), "it@school.test", c); err != nil {
+		if err := w.book.Put(context.Background(), settings.Author{Name: "it@school.test"}, c); err != nil {
 			w.t.Fatal(err)
 		}
 	}
@@ -115,7 +115,7 @@ func TestSearchOfChanges(t *testing.T) {
 	w.reset()
 	w.addChanges()
 	for n := range 700 {
-		if err := w.book.Put(t.Context(), "it@school.test", settings.Change{Owner: "school.test", Kind: settings.Block, Name: fmt.Sprintf("n%d.shop%d.test", n, n%3), Value: "yes"}); err != nil {
+		if err := w.book.Put(t.Context(), settings.Author{Name: "it@school.test"}, settings.Change{Owner: "school.test", Kind: settings.Block, Name: fmt.Sprintf("n%d.shop%d.test", n, n%3), Value: "yes"}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -152,7 +152,7 @@ func TestRemovedMailboxSignsInOnlyAsAnOperator(t *testing.T) {
 func TestTokensNameTheirMakers(t *testing.T) {
 	w := newWorld(t)
 	w.provideAll()
-	if err := w.book.Put(t.Context(), "early", settings.Change{
+	if err := w.book.Put(t.Context(), settings.Author{Name: "early"}, settings.Change{
 		Owner: "tenant:school", Kind: settings.Token, Name: "c", Value: `{"version":1,"role":"admin","terms":["token 00"]}`,
 	}); err != nil {
 		t.Fatal(err)

@@ -176,7 +176,7 @@ type testBook struct {
 	fails error
 }
 
-func (b *testBook) Put(ctx context.Context, who string, changes ...settings.Change) error {
+func (b *testBook) Put(ctx context.Context, who settings.Author, changes ...settings.Change) error {
 	if b.fails != nil {
 		return b.fails
 	}
@@ -198,7 +198,7 @@ func (w *world) reset() {
 		{"ann@school.test", "ann@school.test", settings.Allow, "lena@parents.test", "yes"},
 		{"ann@school.test", "ann@school.test", settings.Ask, policy.HoldKey("m.okafor@city.test", "Room plan January"), "yes"},
 	} {
-		if err := w.book.Put(context.Background(), c.who, settings.Change{Owner: c.owner, Kind: c.kind, Name: c.name, Value: c.value}); err != nil {
+		if err := w.book.Put(context.Background(), settings.Author{Name: c.who}, settings.Change{Owner: c.owner, Kind: c.kind, Name: c.name, Value: c.value}); err != nil {
 			w.t.Fatal(err)
 		}
 	}

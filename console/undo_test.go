@@ -66,7 +66,7 @@ func (w *world) wantInForce(want []string) {
 // save makes changes past the gate, and returns their time for Undo.
 func (w *world) save(who string, changes ...settings.Change) string {
 	w.t.Helper()
-	if err := w.book.Book.Put(w.t.Context(), who, changes...); err != nil {
+	if err := w.book.Book.Put(w.t.Context(), settings.Author{Name: who}, changes...); err != nil {
 		w.t.Fatal(err)
 	}
 	return w.book.all()[0].Time.Format(time.RFC3339Nano)

@@ -33,7 +33,7 @@ func TestAllowIsOfferedOnlyIfPolicyHeedsIt(t *testing.T) {
 		{block: "other.test", isOff: true},
 	} {
 		w := newWorld(t, time.Now)
-		if err := w.book.Put(t.Context(), h.Rcpt, settings.Change{Owner: h.Rcpt, Kind: settings.Block, Name: c.block, Value: "yes"}); err != nil {
+		if err := w.book.Put(t.Context(), settings.Author{Name: h.Rcpt}, settings.Change{Owner: h.Rcpt, Kind: settings.Block, Name: c.block, Value: "yes"}); err != nil {
 			t.Fatal(err)
 		}
 		file := policy.Settings{Routes: []policy.Route{{Name: "school", Domains: []string{"school.test"}, MX: true}}}

@@ -94,7 +94,7 @@ type Mail interface {
 // Records are people's decisions. *settings.Book implements it.
 type Records interface {
 	Get(owner, kind, name string) (settings.Record, bool)
-	Put(ctx context.Context, who string, changes ...settings.Change) error
+	Put(ctx context.Context, who settings.Author, changes ...settings.Change) error
 	All(kind string) iter.Seq[settings.Record]
 	// Incomplete reports whether records may be missing, because no store has answered yet.
 	Incomplete() bool

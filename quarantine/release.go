@@ -66,7 +66,7 @@ func (d *Desk) Decide(ctx context.Context, who Person, mailbox, id, what string,
 		return Answer{}, err
 	}
 	a, changes := d.Propose(who, h, what, o)
-	return d.CarryOut(ctx, h, a, changes, func(all []settings.Change) error { return d.Records.Put(ctx, who.Name, all...) })
+	return d.CarryOut(ctx, h, a, changes, func(all []settings.Change) error { return d.Records.Put(ctx, settings.Author{Name: who.Name}, all...) })
 }
 
 // Propose is Decide for a caller who saves the changes himself. The Answer is true once he has, except for

@@ -73,7 +73,9 @@ func TestReleasedStaysReleased(t *testing.T) {
 // unsaved are Records whose stores do not answer.
 type unsaved struct{ Records }
 
-func (unsaved) Put(context.Context, string, ...settings.Change) error { return settings.ErrNotSaved }
+func (unsaved) Put(context.Context, settings.Author, ...settings.Change) error {
+	return settings.ErrNotSaved
+}
 
 func TestNothingSavedNothingChanged(t *testing.T) {
 	w := newWorld(t, clockAt(at("15 12:00")))

@@ -129,7 +129,7 @@ func (w *world) forget() {
 // put has somebody make a change.
 func (w *world) put(kind, id string) {
 	w.t.Helper()
-	if err := w.book.Put(context.Background(), "", settings.Change{Owner: ann, Kind: kind, Name: id, Value: "yes"}); err != nil {
+	if err := w.book.Put(context.Background(), settings.Author{Name: ""}, settings.Change{Owner: ann, Kind: kind, Name: id, Value: "yes"}); err != nil {
 		w.t.Error(err)
 	}
 }

@@ -13,7 +13,7 @@ func TestRecordsOfAccessAreBoundedAndTakeNoRoom(t *testing.T) {
 	b := Open(Config{})
 	put := func(who string, changes ...Change) {
 		t.Helper()
-		if err := b.Put(t.Context(), who, changes...); err != nil {
+		if err := b.Put(t.Context(), Author{Name: who}, changes...); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -38,7 +38,7 @@ func TestRecordsOfAccessAreBoundedAndTakeNoRoom(t *testing.T) {
 	if r, _ := b.Get(mailbox, Read, moreBy+"it"); r.Value != "n99-later" {
 		t.Errorf("the last access is not recorded: %+v", r)
 	}
-	if b.Put(t.Context(), mailbox, Change{Owner: mailbox, Kind: Block, Name: "a.test", Value: yes}) == nil {
+	if b.Put(t.Context(), Author{Name: mailbox}, Change{Owner: mailbox, Kind: Block, Name: "a.test", Value: yes}) == nil {
 		t.Error("the limit of other records is gone")
 	}
 }

@@ -61,7 +61,7 @@ func TestPolicy(t *testing.T) {
 		{Owner: "school.test", Kind: Servers, Value: "mx2.test:25 mx1.test:25"},
 		{Owner: "y.many.test", Kind: Servers, Value: "new.test:25"},
 	} {
-		if err := b.Put(t.Context(), "it", c); err != nil {
+		if err := b.Put(t.Context(), Author{Name: "it"}, c); err != nil {
 			t.Fatalf("%+v: %v", c, err)
 		}
 	}
@@ -130,7 +130,7 @@ func TestFileChanges(t *testing.T) {
 		{Owner: "other.test", Kind: Alias, Name: "b@other.test", Value: "ann@other.test"},
 		{Owner: "other.test", Kind: SubjectMark, Value: "[x]"},
 	} {
-		if err := b.Put(t.Context(), "it", c); err != nil {
+		if err := b.Put(t.Context(), Author{Name: "it"}, c); err != nil {
 			t.Fatal(i, err)
 		}
 	}
@@ -146,10 +146,10 @@ func TestFileChanges(t *testing.T) {
 		t.Errorf("problems: %v", problems)
 	}
 	// Other changes can still be made, and are checked.
-	if err := b.Put(t.Context(), "it", Change{Owner: "other.test", Kind: Threshold, Name: "tag", Value: "11"}); err != nil {
+	if err := b.Put(t.Context(), Author{Name: "it"}, Change{Owner: "other.test", Kind: Threshold, Name: "tag", Value: "11"}); err != nil {
 		t.Error(err)
 	}
-	if err := b.Put(t.Context(), "it", Change{Owner: "other.test", Kind: Threshold, Name: "tag", Value: "13"}); err == nil {
+	if err := b.Put(t.Context(), Author{Name: "it"}, Change{Owner: "other.test", Kind: Threshold, Name: "tag", Value: "13"}); err == nil {
 		t.Error("a threshold above the next was taken")
 	}
 	if _, ok := s.Alias(policy.Mailbox{Local: "b", Domain: "other.test"}); !ok || decide(s, "ann@other.test", 5).Mark != "[x]" {
@@ -170,17 +170,17 @@ func TestFileChanges(t *testing.T) {
 func TestPutAgreesWithTheFile(t *testing.T) {
 	b := Open(Config{})
 	b.Policy(file(), nil)
-	err := b.Put(t.Context(), "it", Change{Owner: "school.test", Kind: Threshold, Name: "reject", Value: "8"})
+	err := b.Put(t.Context(), Author{Name: "it"}, Change{Owner: "school.test", Kind: Threshold, Name: "reject", Value: "8"})
 	if err == nil || err.Error() != "value: below thresholds.quarantine" {
 		t.Errorf("thresholds in the wrong order: %v", err)
 	}
-	err = b.Put(t.Context(), "it",
+	err = b.Put(t.Context(), Author{Name: "it"},
 		Change{Owner: "school.test", Kind: Threshold, Name: "reject", Value: "8"},
 		Change{Owner: "school.test", Kind: Threshold, Name: "quarantine", Value: "7"})
 	if err != nil {
 		t.Errorf("in the right order: %v", err)
 	}
-	if err = b.Put(t.Context(), "it", Change{Owner: "tenant:school", Kind: Alias, Name: "x@other.test", Value: "ann@school.test"}); err == nil {
+	if err = b.Put(t.Context(), Author{Name: "it"}, Change{Owner: "tenant:school", Kind: Alias, Name: "x@other.test", Value: "ann@school.test"}); err == nil {
 		t.Error("a tenant has an alias in somebody else's domain")
 	}
 }
@@ -201,7 +201,7 @@ func TestPeople(t *testing.T) {
 		{Owner: "ann@school.test", Kind: Release, Name: "key", Value: yes},
 		{Owner: "bob@school.test", Kind: Block, Name: "y.test", Value: yes},
 	} {
-		if err := b.Put(t.Context(), "ann", c); err != nil {
+		if err := b.Put(t.Context(), Author{Name: "ann"}, c); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -71,7 +71,7 @@ func BenchmarkStartAfterImport(b *testing.B) {
 	first := Open(config)
 	for i := range 70_000 {
 		name := fmt.Sprint("t", i)
-		if err := first.Put(b.Context(), "portal", newTenant(name, name+".test")...); err != nil {
+		if err := first.Put(b.Context(), Author{Name: "portal"}, newTenant(name, name+".test")...); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -37,7 +37,7 @@ func TestChangesOfOneForm(t *testing.T) {
 			form = append(form, allow("ann@school.test", fmt.Sprintf("a%d@y.test", i)))
 		}
 		for range 2 { // the second time nothing changes
-			if err := pod.Put(t.Context(), "ann@school.test", form...); err != nil {
+			if err := pod.Put(t.Context(), Author{Name: "ann@school.test"}, form...); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -64,7 +64,7 @@ func TestChangesAtOnce(t *testing.T) {
 		var putting sync.WaitGroup
 		for i := range 300 {
 			putting.Go(func() {
-				if err := pods[i%3].Put(t.Context(), "ann@school.test", allow("ann@school.test", fmt.Sprintf("a%d@y.test", i))); err != nil {
+				if err := pods[i%3].Put(t.Context(), Author{Name: "ann@school.test"}, allow("ann@school.test", fmt.Sprintf("a%d@y.test", i))); err != nil {
 					t.Error(err)
 				}
 			})
@@ -106,7 +106,7 @@ func TestLaterStands(t *testing.T) {
 		fast, slow := w.add(10*time.Minute), w.add(-10*time.Minute)
 		time.Sleep(20 * time.Second)
 		mark := func(p *pod, who, value string) {
-			if err := p.Put(t.Context(), who, Change{Owner: "school.test", Kind: SubjectMark, Value: value}); err != nil {
+			if err := p.Put(t.Context(), Author{Name: who}, Change{Owner: "school.test", Kind: SubjectMark, Value: value}); err != nil {
 				t.Error(err)
 			}
 		}
@@ -140,11 +140,11 @@ func TestNoStoreAnswers(t *testing.T) {
 		w := newWorld(t, one, two)
 		p := w.grow(2)[0]
 		one.down()
-		if err := p.Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test")); err != nil {
+		if err := p.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a0@y.test")); err != nil {
 			t.Errorf("with one store that works: %v", err)
 		}
 		two.down()
-		if err := p.Put(t.Context(), "ann", allow("ann@school.test", "a1@y.test")); err != ErrNotSaved {
+		if err := p.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a1@y.test")); err != ErrNotSaved {
 			t.Errorf("without any store: %v", err)
 		}
 		if n := p.has(2); n != 1 {
@@ -190,12 +190,12 @@ func TestSlowStore(t *testing.T) {
 		}
 		one.set(slow)
 		began := time.Now()
-		if err := p.Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test")); err != nil || time.Since(began) > time.Second {
+		if err := p.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a0@y.test")); err != nil || time.Since(began) > time.Second {
 			t.Errorf("with one slow store: %v after %v", err, time.Since(began))
 		}
 		two.set(slow)
 		began = time.Now()
-		if err := p.Put(t.Context(), "ann", allow("ann@school.test", "a1@y.test")); err != ErrNotSaved || time.Since(began) > saveTime+time.Second {
+		if err := p.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a1@y.test")); err != ErrNotSaved || time.Since(began) > saveTime+time.Second {
 			t.Errorf("with slow stores alone: %v after %v", err, time.Since(began))
 		}
 	})
@@ -207,7 +207,7 @@ func TestStoresDownAtStart(t *testing.T) {
 		s := newFaulty("one")
 		w := newWorld(t, s)
 		p := w.grow(1)[0]
-		if err := p.Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test")); err != nil {
+		if err := p.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a0@y.test")); err != nil {
 			t.Fatal(err)
 		}
 		p.kill()
@@ -240,13 +240,13 @@ func TestHandOver(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		w := newWorld(t)
 		before := w.grow(1)[0]
-		before.Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test"))
+		before.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a0@y.test"))
 		after := w.add(0)
 		time.Sleep(time.Second)
 		if after.Book.Ready() != nil || after.has(1) != 1 {
 			t.Errorf("%v, and it has %d", after.Book.Ready(), after.has(1))
 		}
-		before.Put(t.Context(), "ann", allow("ann@school.test", "a1@y.test"))
+		before.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a1@y.test"))
 		before.kill()
 		if after.has(2) != 2 {
 			t.Error("what was changed last is forgotten")
@@ -266,7 +266,7 @@ func TestPodThatHearsNothing(t *testing.T) {
 				pods := w.grow(3)
 				pods[2].cut.Store(true)
 				began := time.Now()
-				pods[0].Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test"))
+				pods[0].Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a0@y.test"))
 				if took := time.Since(began); took > 1100*time.Millisecond {
 					t.Errorf("one pod that does not answer keeps a person waiting for %v", took)
 				}
@@ -286,7 +286,7 @@ func TestSecretChanged(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		w := newWorld(t, newFaulty("one"))
 		p := w.grow(1)[0]
-		p.Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test"))
+		p.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a0@y.test"))
 		time.Sleep(time.Minute)
 		p.kill()
 		w.keys = seal.New([]byte("another"))
@@ -322,7 +322,7 @@ func TestLyingStore(t *testing.T) {
 			}
 			return nil
 		})
-		p.Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test"))
+		p.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a0@y.test"))
 		s.set(nil)
 		time.Sleep(3 * time.Minute)
 		p.kill()
@@ -357,7 +357,7 @@ func TestStoreStaysSmall(t *testing.T) {
 		w := newWorld(t, s)
 		p := w.grow(1)[0]
 		for i := range 1200 {
-			if err := p.Put(t.Context(), "ann", allow(fmt.Sprintf("ann%d@school.test", i%100), fmt.Sprintf("a%d@y.test", i))); err != nil {
+			if err := p.Put(t.Context(), Author{Name: "ann"}, allow(fmt.Sprintf("ann%d@school.test", i%100), fmt.Sprintf("a%d@y.test", i))); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(2 * time.Minute)
@@ -383,7 +383,7 @@ func TestExpiry(t *testing.T) {
 		p.Policy(file(), nil)
 		c := allow("school.test", "y.test")
 		c.Until = time.Now().Add(time.Hour)
-		if err := p.Put(t.Context(), "it", c); err != nil {
+		if err := p.Put(t.Context(), Author{Name: "it"}, c); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
@@ -407,7 +407,7 @@ func TestReadyMeansInForce(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		w := newWorld(t, newFaulty("one"))
 		p := w.grow(1)[0]
-		p.Put(t.Context(), "it", allow("school.test", "y.test"))
+		p.Put(t.Context(), Author{Name: "it"}, allow("school.test", "y.test"))
 		p.kill()
 		w.changeTime = 5 * time.Second
 		p = w.add(0)
@@ -452,7 +452,7 @@ func TestPutRefuses(t *testing.T) {
 		{Change{"ann@school.test", Release, "k", "yes", time.Unix(1, 0)}, "until"},
 	} {
 		good := allow("ann@school.test", "a0@y.test")
-		err := b.Put(t.Context(), "ann", good, c.change)
+		err := b.Put(t.Context(), Author{Name: "ann"}, good, c.change)
 		if e, ok := errors.AsType[*Invalid](err); !ok || e.Field != c.field || e.Change != 1 {
 			t.Errorf("%+v: %v, want a complaint about the %s", c.change, err, c.field)
 		}
@@ -467,7 +467,7 @@ func TestPut(t *testing.T) {
 	ann := "ann@school.test"
 	put := func(changes ...Change) {
 		t.Helper()
-		if err := b.Put(t.Context(), ann, changes...); err != nil {
+		if err := b.Put(t.Context(), Author{Name: ann}, changes...); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -521,7 +521,7 @@ func TestReadsOnce(t *testing.T) {
 		})
 		const changes = 70
 		for i := range changes {
-			if err := pods[0].Put(t.Context(), "ann@school.test", allow("ann@school.test", fmt.Sprintf("a%d@y.test", i))); err != nil {
+			if err := pods[0].Put(t.Context(), Author{Name: "ann@school.test"}, allow("ann@school.test", fmt.Sprintf("a%d@y.test", i))); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(7 * day / changes)
@@ -537,7 +537,7 @@ func TestPagesOfChangesAmongManyOwners(t *testing.T) {
 	b, chance := Open(Config{}), rand.New(rand.NewPCG(1, 1))
 	for i := range 6000 {
 		c := Change{Owner: fmt.Sprintf("u%d@y.test", chance.IntN(4000)), Kind: Allow, Name: fmt.Sprintf("d%d.test", i), Value: yes}
-		if err := b.Put(t.Context(), "it", c); err != nil {
+		if err := b.Put(t.Context(), Author{Name: "it"}, c); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -22,7 +22,7 @@ func TestTenantsListsHaveABudget(t *testing.T) {
 		for i := range n {
 			changes = append(changes, Change{Owner: owner, Kind: Block, Name: fmt.Sprintf("n%d.test", i), Value: value})
 		}
-		return b.Put(WithOperator(t.Context(), operator), "it", changes...)
+		return b.Put(t.Context(), Author{Name: "it", IsOperator: operator}, changes...)
 	}
 	b.memory.addSize("shop.test", maxTenantOctets-100_000)
 	mailboxes := 0

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"context"
 	"slices"
 	"strings"
 )
@@ -15,16 +14,6 @@ const (
 	choiceNumber = 200
 	choiceFormat = "1"
 )
-
-type operatorKey struct{}
-
-// WithOperator returns a context that tells Put whether the author is an operator. Only the
-// servers that an operator adds may be at private addresses, and only he can exceed a tenant's budget.
-func WithOperator(ctx context.Context, is bool) context.Context {
-	return context.WithValue(ctx, operatorKey{}, is)
-}
-
-func isOperator(ctx context.Context) bool { return ctx.Value(operatorKey{}) == true }
 
 // SetOperators sets the function that reports whether an author is an operator. Policy asks it
 // about servers that an older version of this program saved, which did not record the role.

@@ -23,7 +23,7 @@ func TestTakeOver(t *testing.T) {
 	before := Open(Config{Pods: old, Log: log})
 	stop := run(t, before)
 	defer stop()
-	if err := before.Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test")); err != nil {
+	if err := before.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a0@y.test")); err != nil {
 		t.Fatal(err)
 	}
 
@@ -38,7 +38,7 @@ func TestTakeOver(t *testing.T) {
 	if len(after.Of("ann@school.test", Allow)) != 1 {
 		t.Error("it is ready, and does not know what people changed")
 	}
-	if err := before.Put(t.Context(), "ann", allow("ann@school.test", "a1@y.test")); err != nil {
+	if err := before.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a1@y.test")); err != nil {
 		t.Fatal(err)
 	}
 	if len(after.Of("ann@school.test", Allow)) != 2 {
@@ -70,7 +70,7 @@ func TestPods(t *testing.T) {
 	var putting sync.WaitGroup
 	for i := range 300 {
 		putting.Go(func() {
-			if err := books[i%3].Put(context.Background(), "it", allow("ann@school.test", fmt.Sprintf("a%d@y.test", i))); err != nil {
+			if err := books[i%3].Put(context.Background(), Author{Name: "it"}, allow("ann@school.test", fmt.Sprintf("a%d@y.test", i))); err != nil {
 				t.Error(err)
 			}
 		})

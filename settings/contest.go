@@ -151,7 +151,7 @@ func (b *Book) clearMissed(ctx context.Context, domain string) error {
 	if len(s.changes) == 0 {
 		return nil
 	}
-	_, err := b.write(ctx, contestAuthor, slices.SortedFunc(maps.Values(s.changes), checked.compare), nil)
+	_, err := b.write(ctx, Author{Name: contestAuthor}, slices.SortedFunc(maps.Values(s.changes), checked.compare), nil)
 	return err
 }
 
@@ -160,6 +160,6 @@ func (b *Book) reclaim(ctx context.Context, domain, tenant string) error {
 	r, _ := b.single(domain, domainNumber)
 	claim := checked{Change: Change{Owner: domain, Kind: Domain, Value: tenant}, kind: kindNumbered(domainNumber), replaces: r.version.time}
 	cleared, claims := b.clearBelow([]checked{claim}, false)
-	_, err := b.write(ctx, contestAuthor, cleared, claims)
+	_, err := b.write(ctx, Author{Name: contestAuthor}, cleared, claims)
 	return err
 }

@@ -29,7 +29,7 @@ func (f *faulty) halveLatest(prefix string) string {
 // putEvery makes the changes from and up to before n, with a pause after each.
 func (p *pod) putEvery(pause time.Duration, from, n int) {
 	for i := from; i < n; i++ {
-		if err := p.Put(context.Background(), "ann", allow("ann@school.test", fmt.Sprintf("a%d@y.test", i))); err != nil {
+		if err := p.Put(context.Background(), Author{Name: "ann"}, allow("ann@school.test", fmt.Sprintf("a%d@y.test", i))); err != nil {
 			p.world.t.Fatal(err)
 		}
 		time.Sleep(pause)
@@ -45,7 +45,7 @@ func TestSeveralEntriesNeedNoCheckpoint(t *testing.T) {
 		p.putEvery(3*time.Minute, 0, 1)
 		before := s.names(checkpointPrefix)
 		for _, owner := range []string{"bea@school.test", "cem@school.test"} {
-			if err := p.Put(t.Context(), "ann", allow(owner, "a@y.test"), allow(owner, "b@y.test")); err != nil {
+			if err := p.Put(t.Context(), Author{Name: "ann"}, allow(owner, "a@y.test"), allow(owner, "b@y.test")); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -223,7 +223,7 @@ func TestChangeThatWasNotSavedStaysOut(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		s := mute{newFaulty("one")}
 		p := newWorld(t, s).grow(1)[0]
-		if err := p.Put(t.Context(), "ann", allow("ann@school.test", "a0@y.test")); err != ErrNotSaved {
+		if err := p.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "a0@y.test")); err != ErrNotSaved {
 			t.Fatal(err)
 		}
 		time.Sleep(5 * settled)

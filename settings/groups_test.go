@@ -23,7 +23,7 @@ func TestGroupFollowsItsTenant(t *testing.T) {
 		return len(b.Renew().Scope(policy.Mailbox{Local: "ann", Domain: domain}).Banned())
 	}
 	load("school", "a.test")
-	if err := b.Put(t.Context(), "it", Change{Owner: "group:school/finance", Kind: banlist.Setting, Name: "word:gift cards", Value: yes}); err != nil {
+	if err := b.Put(t.Context(), Author{Name: "it"}, Change{Owner: "group:school/finance", Kind: banlist.Setting, Name: "word:gift cards", Value: yes}); err != nil {
 		t.Fatal(err)
 	}
 	if same, renamed, other := load("school", "a.test"), load("academy", "a.test"), load("academy", "b.test"); same != 1 || renamed != 1 || other != 0 {

@@ -42,7 +42,7 @@ func (m *metered) countCheckpoints() int {
 func (p *pod) importTenants(n int) {
 	for i := range n {
 		name := fmt.Sprint("t", i)
-		if err := p.Put(context.Background(), "portal", newTenant(name, name+".test")...); err != nil {
+		if err := p.Put(context.Background(), Author{Name: "portal"}, newTenant(name, name+".test")...); err != nil {
 			p.world.t.Fatal(err)
 		}
 	}

@@ -160,7 +160,7 @@ func (b *Book) PutMailboxes(ctx context.Context, who string, plan *lists.Plan) e
 	if err := b.checkNotPassed(all); err != nil {
 		return errors.Join(ErrNotSaved, errors.New(err.Error()))
 	}
-	_, err = b.write(context.WithoutCancel(ctx), who, first, all)
+	_, err = b.write(context.WithoutCancel(ctx), Author{Name: who}, first, all)
 	return err
 }
 

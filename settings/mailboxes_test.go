@@ -42,7 +42,7 @@ func TestMailboxesInPolicy(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := func(address string) policy.Mailbox { m, _ := policy.ParseMailbox(address); return m }
-	if err := b.Put(t.Context(), "it", Change{Owner: "tenant:school", Kind: Recipients, Value: "listed"}); err != nil || s.LacksMailbox(at("x@school.test")) {
+	if err := b.Put(t.Context(), Author{Name: "it"}, Change{Owner: "tenant:school", Kind: Recipients, Value: "listed"}); err != nil || s.LacksMailbox(at("x@school.test")) {
 		t.Fatalf("an empty list refuses, or %v", err)
 	}
 	// The last is left from the time when firm.test was the school's.
@@ -65,7 +65,7 @@ func TestMailboxesInPolicy(t *testing.T) {
 	if _, rewritten := s.Alias(at("a.smith@annex.test")); rewritten || !s.Scope(at("postmaster@annex.test")).Postmaster() || len(s.AliasesThrough(ann)) != 3 {
 		t.Errorf("rewritten: %t, or no postmaster, or not 3 addresses: %d", rewritten, len(s.AliasesThrough(ann)))
 	}
-	if err := b.Put(t.Context(), "ann", Change{Owner: "a.smith@annex.test", Kind: Block, Name: "rival.test", Value: yes}); err != nil || len(b.Of("ann@school.test", Block)) != 1 {
+	if err := b.Put(t.Context(), Author{Name: "ann"}, Change{Owner: "a.smith@annex.test", Kind: Block, Name: "rival.test", Value: yes}); err != nil || len(b.Of("ann@school.test", Block)) != 1 {
 		t.Errorf("the lists are not shared: %v", err)
 	}
 	for address, want := range map[string]bool{
@@ -92,7 +92,7 @@ func TestMailboxesReachAllPodsAndLast(t *testing.T) {
 		}
 		many[7].Role = lists.Admin
 		source := `{"password":"` + strings.Repeat("ä", 5000) + `"}`
-		if err := errors.Join(putMailboxes(t, pods[0].Book, many...), pods[0].Put(t.Context(), "ops", LDAPChanges("tenant:school", source)...)); err != nil {
+		if err := errors.Join(putMailboxes(t, pods[0].Book, many...), pods[0].Put(t.Context(), Author{Name: "ops"}, LDAPChanges("tenant:school", source)...)); err != nil {
 			t.Fatal(err)
 		}
 		changes := fmt.Sprint(pods[1].Changes(Filter{}))
@@ -118,7 +118,7 @@ func TestRemovalsTakeMailboxes(t *testing.T) {
 	b := Open(Config{})
 	put := func(changes ...Change) {
 		t.Helper()
-		if err := b.Put(t.Context(), "ops", changes...); err != nil {
+		if err := b.Put(t.Context(), Author{Name: "ops"}, changes...); err != nil {
 			t.Fatal(err)
 		}
 	}

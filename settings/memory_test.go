@@ -12,7 +12,7 @@ func TestOneRecordIsFoundWithoutReadingTheOthers(t *testing.T) {
 	for i := range 1000 {
 		changes = append(changes, Change{Owner: owner, Kind: Helpdesk, Name: fmt.Sprint(i, "@school.test"), Value: yes})
 	}
-	if err := b.Put(t.Context(), "it", changes...); err != nil {
+	if err := b.Put(t.Context(), Author{Name: "it"}, changes...); err != nil {
 		t.Fatal(err)
 	}
 	if n := recordsFrom(&b.memory, owner, recipientsNumber).count(); n != 1 {

@@ -64,7 +64,7 @@ func TestForget(t *testing.T) {
 	b := Open(Config{Now: func() time.Time { return now }})
 	put := func(kind, name, value string) {
 		t.Helper()
-		if err := b.Put(t.Context(), "it", Change{Owner: "ann@school.test", Kind: kind, Name: name, Value: value}); err != nil {
+		if err := b.Put(t.Context(), Author{Name: "it"}, Change{Owner: "ann@school.test", Kind: kind, Name: name, Value: value}); err != nil {
 			t.Fatal(err)
 		}
 	}

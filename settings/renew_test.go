@@ -146,10 +146,10 @@ func TestRenewEqualsPolicy(t *testing.T) {
 				c := randomChange(chance)
 				if wanted, err := b.compared([]Change{c}); err == nil && slices.ContainsFunc(wanted, func(c checked) bool { return !c.needless }) && chance.IntN(4) == 0 {
 					wanted, _ = b.effective(wanted)
-					_, err = b.write(t.Context(), "it", nil, wanted)
+					_, err = b.write(t.Context(), Author{Name: "it"}, nil, wanted)
 					history = append(history, fmt.Sprintf("unchecked %v: %v", c, err))
 				} else {
-					history = append(history, fmt.Sprintf("%v: %v", c, b.Put(t.Context(), "it", c)))
+					history = append(history, fmt.Sprintf("%v: %v", c, b.Put(t.Context(), Author{Name: "it"}, c)))
 				}
 			}
 			s := b.Renew()
@@ -183,7 +183,7 @@ func TestProvisionedDomainsGetRoutes(t *testing.T) {
 	first, _ := b.Policy(providerFile(false), nil)
 	put := func(changes ...Change) *policy.Snapshot {
 		t.Helper()
-		if err := b.Put(t.Context(), "it", changes...); err != nil {
+		if err := b.Put(t.Context(), Author{Name: "it"}, changes...); err != nil {
 			t.Fatal(err)
 		}
 		return b.Renew()
@@ -258,7 +258,7 @@ func TestPolicyFromKeepsTenantsWithoutRecords(t *testing.T) {
 	for seed := range uint64(60) {
 		chance, b := rand.New(rand.NewPCG(seed, 2)), Open(Config{})
 		for range 1 + chance.IntN(8) {
-			_ = b.Put(t.Context(), "it", randomChange(chance)) // without a file, nothing contradicts
+			_ = b.Put(t.Context(), Author{Name: "it"}, randomChange(chance)) // without a file, nothing contradicts
 		}
 		s, err := b.Policy(file, built)
 		if err != nil {

@@ -32,7 +32,7 @@ func TestRealStore(t *testing.T) {
 	var putting sync.WaitGroup
 	for i := range 20 {
 		putting.Go(func() {
-			if err := b.Put(context.Background(), "ann", allow("ann@school.test", fmt.Sprintf("a%d@y.test", i))); err != nil {
+			if err := b.Put(context.Background(), Author{Name: "ann"}, allow("ann@school.test", fmt.Sprintf("a%d@y.test", i))); err != nil {
 				t.Error(err)
 			}
 		})
@@ -42,11 +42,11 @@ func TestRealStore(t *testing.T) {
 		t.Error(err)
 	}
 	server.Signal(syscall.SIGKILL)
-	if err := b.Put(t.Context(), "ann", allow("ann@school.test", "early@y.test")); err != ErrNotSaved {
+	if err := b.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "early@y.test")); err != ErrNotSaved {
 		t.Errorf("without the server: %v", err)
 	}
 	server.Start()
-	if err := b.Put(t.Context(), "ann", allow("ann@school.test", "last@y.test")); err != nil {
+	if err := b.Put(t.Context(), Author{Name: "ann"}, allow("ann@school.test", "last@y.test")); err != nil {
 		t.Errorf("with the server again: %v", err)
 	}
 	stop()

@@ -38,7 +38,7 @@ func TestEachPutIsOneSave(t *testing.T) {
 		{allow(ann, "c.test")},
 		{{Owner: "school.test", Kind: Servers, Value: "mx.school.test:25"}, allow("school.test", "d.test"), allow("tenant:school", "e.test")},
 	} {
-		if err := b.Put(t.Context(), ann, form...); err != nil {
+		if err := b.Put(t.Context(), Author{Name: ann}, form...); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -83,7 +83,7 @@ func TestChangesCostWhatTheyShow(t *testing.T) {
 		entry := Change{Owner: fmt.Sprintf("u%d@school.test", i), Value: "yes"}
 		b.take(batch{}.add(entry.Owner, pack(entry, entryNumbers[0], "it", version{b.now().UnixMicro() + int64(i), 1})))
 	}
-	if err := b.Put(t.Context(), "it", changes...); err != nil {
+	if err := b.Put(t.Context(), Author{Name: "it"}, changes...); err != nil {
 		t.Fatal(err)
 	}
 	asked := 0
@@ -110,7 +110,7 @@ func TestPutCopiesNoOtherRecord(t *testing.T) {
 		changes = append(changes, allow("tenant:school", fmt.Sprintf("s%04d.test", i)))
 	}
 	put := func(changes ...Change) {
-		if err := b.Put(t.Context(), "it", changes...); err != nil {
+		if err := b.Put(t.Context(), Author{Name: "it"}, changes...); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -66,7 +66,7 @@ func TestWhoChoseAServer(t *testing.T) {
 			if strings.HasPrefix(s.who, "old") {
 				b.take(encode(wanted, s.who, b.newVersion(wanted)))
 			} else {
-				err = b.Put(WithOperator(t.Context(), s.who == "operator"), s.who, change)
+				err = b.Put(t.Context(), Author{Name: s.who, IsOperator: s.who == "operator"}, change)
 			}
 			if err != nil {
 				t.Fatal(c.name, err)
@@ -85,7 +85,7 @@ func TestWhoChoseAServer(t *testing.T) {
 func TestChoiceOutlivesItsHistory(t *testing.T) {
 	b := Open(Config{})
 	for i := range maxVersions + 2 {
-		if err := b.Put(WithOperator(t.Context(), i == 0), "it", Change{Owner: "school.test", Kind: Servers, Value: fmt.Sprintf("a.test:25 b%d.test:25", i%2)}); err != nil {
+		if err := b.Put(t.Context(), Author{Name: "it", IsOperator: i == 0}, Change{Owner: "school.test", Kind: Servers, Value: fmt.Sprintf("a.test:25 b%d.test:25", i%2)}); err != nil {
 			t.Fatal(err)
 		}
 	}

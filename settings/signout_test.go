@@ -53,9 +53,9 @@ func TestSessionsOfADomainThatLeftTheFile(t *testing.T) {
 					case pause > 0:
 						time.Sleep(pause)
 					case isClaim:
-						err = b.Put(t.Context(), "it", Change{Owner: domain, Kind: Domain, Value: tenant})
+						err = b.Put(t.Context(), Author{Name: "it"}, Change{Owner: domain, Kind: Domain, Value: tenant})
 					case step == "sign-out":
-						err = b.Put(t.Context(), "it", Change{Owner: policy.Everybody, Kind: tenure.SignedOut, Name: kim, Value: yes})
+						err = b.Put(t.Context(), Author{Name: "it"}, Change{Owner: policy.Everybody, Kind: tenure.SignedOut, Name: kim, Value: yes})
 					default:
 						giveDomain(t, b, domain, step)
 					}

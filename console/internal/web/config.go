@@ -57,7 +57,7 @@ type Mail interface {
 // Book has the settings and lists that people have changed. *settings.Book implements it.
 type Book interface {
 	Records
-	Put(ctx context.Context, who string, changes ...settings.Change) error
+	Put(ctx context.Context, who settings.Author, changes ...settings.Change) error
 	PutMailboxes(ctx context.Context, who string, plan *mailboxes.Plan) error
 	MailboxIndex() *mailboxes.Index
 	People() settings.People

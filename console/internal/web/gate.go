@@ -171,10 +171,10 @@ func (c *Gate) SaveEdit(q *Call, changes []settings.Change, list *ListEdit) erro
 // savePermitted is SaveEdit after the check of rights.
 func (c *Gate) savePermitted(q *Call, changes []settings.Change, list *ListEdit) (err error) {
 	var saved []audit.Change
-	if ctx := audit.Collect(settings.WithOperator(q.Context(), q.Who.All), &saved); list != nil {
+	if ctx := audit.Collect(q.Context(), &saved); list != nil {
 		err = c.conf.Book.PutMailboxes(ctx, q.Who.Name, list.Plan)
 	} else {
-		err = c.conf.Book.Put(ctx, q.Who.Name, changes...)
+		err = c.conf.Book.Put(ctx, settings.Author{Name: q.Who.Name, IsOperator: q.Who.All}, changes...)
 	}
 	if wrong, ok := errors.AsType[*settings.Invalid](err); ok {
 		return BadInput(c.fieldOf(changes[wrong.Change]), tracking.Sentence(wrong.Reason))

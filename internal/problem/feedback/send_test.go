@@ -113,7 +113,7 @@ func (w *world) pass(d time.Duration) {
 }
 
 func (w *world) ask(tenant, id string) {
-	if err := w.Book.Put(w.t.Context(), "", settings.Change{Owner: "ann@" + tenant + ".test", Kind: settings.Ask, Name: id, Value: "yes"}); err != nil {
+	if err := w.Book.Put(w.t.Context(), settings.Author{Name: ""}, settings.Change{Owner: "ann@" + tenant + ".test", Kind: settings.Ask, Name: id, Value: "yes"}); err != nil {
 		w.t.Fatal(err)
 	}
 }

@@ -89,7 +89,7 @@ func (c *checklist) followShadowKeys(ctx context.Context, inFile []string) {
 	const author = "the configuration file"
 	var saved []audit.Change
 	change := settings.Change{Owner: policy.Everybody, Kind: backend.ProtectionKind, Value: left}
-	if c.site.Book().Put(audit.Collect(ctx, &saved), author, change) == nil { // else the stores are among the problems
+	if c.site.Book().Put(audit.Collect(ctx, &saved), settings.Author{Name: author}, change) == nil { // else the stores are among the problems
 		c.site.Parts.Trail.Changed(audit.Actor{Who: author}, saved...)
 	}
 }

@@ -113,7 +113,7 @@ func TestListsByCommand(t *testing.T) {
 	if err := p.lists.removeTyped(t.Context(), "A <a@x.test>; @spam.test"); err != nil || listed("a@x.test") != policy.Unlisted || listed("a@spam.test") != policy.Unlisted {
 		t.Errorf("removed as they were added: %v", err)
 	}
-	if err := p.site.Book().Put(t.Context(), "u", settings.Change{Owner: "u@y.test", Kind: settings.Allow, Name: "taken.test", Value: "yes"}); err != nil {
+	if err := p.site.Book().Put(t.Context(), settings.Author{Name: "u"}, settings.Change{Owner: "u@y.test", Kind: settings.Allow, Name: "taken.test", Value: "yes"}); err != nil {
 		t.Fatal(err)
 	}
 	if warning, _ := p.lists.addTyped(t.Context(), "block", "kim@taken.test", time.Hour); !strings.Contains(warning, `u@y.test can still get such mail, as the allow entry "taken.test"`) {

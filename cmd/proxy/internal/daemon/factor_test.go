@@ -24,7 +24,7 @@ stores: [{name: a, url: "file://%s"}]
 	ops.want(http.StatusOK, `PUT /tenants/shop {"domains": ["shop.test"]}`)
 	ops.want(http.StatusOK, `PUT /mailboxes/tenant:school {"mailboxes": ["ann@school.test"]}`)
 	for _, mailbox := range []string{"ann@school.test", "it@shop.test"} {
-		if err := p.site.Book().Put(t.Context(), mailbox, settings.Change{Owner: mailbox, Kind: factor.Kind, Value: a.Text()}); err != nil {
+		if err := p.site.Book().Put(t.Context(), settings.Author{Name: mailbox}, settings.Change{Owner: mailbox, Kind: factor.Kind, Value: a.Text()}); err != nil {
 			t.Fatal(err)
 		}
 	}

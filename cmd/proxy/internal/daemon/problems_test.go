@@ -102,7 +102,7 @@ func TestRejectedNoticeIsShown(t *testing.T) {
 
 func TestWhoGetsSummaries(t *testing.T) {
 	h := startForwarding(t, forwardingPlace{more: "    admins: [it@firm.test]\nconsole: {operators: [ops@school.test], summary: true}\n"})
-	if err := h.site.Book().Put(t.Context(), "ops",
+	if err := h.site.Book().Put(t.Context(), settings.Author{Name: "ops"},
 		settings.Change{Owner: "tenant:firm", Kind: backend.SummaryKind, Value: "yes"},
 		settings.Change{Owner: "tenant:firm", Kind: settings.Admin, Name: "tom@firm.test", Value: "yes"},
 		settings.Change{Owner: "tenant:school", Kind: settings.Admin, Name: "it@school.test", Value: "yes"},

@@ -227,7 +227,7 @@ func TestClientCertificateRenewal(t *testing.T) {
 	src := goodConfig(t, "    client_cert: {cert: "+certFile+", key: "+keyFile+"}\n"+
 		"console: {address: \"127.0.0.1:0\", tls: {cert: "+certFile+", key: "+keyFile+"}}\n")
 	p := newTestProgram(t, src)
-	if err := p.site.Book().Put(t.Context(), "ann@y.test", settings.Change{Owner: "y.test", Kind: settings.Block, Name: "spam.test", Value: "yes"}); err != nil {
+	if err := p.site.Book().Put(t.Context(), settings.Author{Name: "ann@y.test"}, settings.Change{Owner: "y.test", Kind: settings.Block, Name: "spam.test", Value: "yes"}); err != nil {
 		t.Fatal(err)
 	}
 	route := func() *policy.Route { return p.site.State().Setup.Policy.Route("y.test") }
@@ -241,7 +241,7 @@ func TestClientCertificateRenewal(t *testing.T) {
 	if route() != first {
 		t.Error("a broken file replaced the certificate")
 	}
-	if err := p.site.Book().Put(t.Context(), "ops", settings.Change{Owner: "tenant:", Kind: settings.Threshold, Name: "reject", Value: "7"}); err != nil {
+	if err := p.site.Book().Put(t.Context(), settings.Author{Name: "ops"}, settings.Change{Owner: "tenant:", Kind: settings.Threshold, Name: "reject", Value: "7"}); err != nil {
 		t.Fatal(err)
 	}
 	makeCertificate(t, dir, "c", "mx.test", day(20))

@@ -84,7 +84,7 @@ func TestRemovedDomainIsAdviceOnBothPods(t *testing.T) {
 func TestRemovedDomainJustBeforeAReload(t *testing.T) {
 	h := startProvider(t, newStoreSetting(t))
 	h.ops.want(http.StatusOK, `PUT /tenants/shop {"domains":["shop.test","stays.test"]}`)
-	if err := h.site.Book().Put(t.Context(), "ops", settings.Change{Owner: "shop.test", Kind: settings.Domain}); err != nil {
+	if err := h.site.Book().Put(t.Context(), settings.Author{Name: "ops"}, settings.Change{Owner: "shop.test", Kind: settings.Domain}); err != nil {
 		t.Fatal(err)
 	}
 	h.rewrite("tag: 30", "tag: 31")

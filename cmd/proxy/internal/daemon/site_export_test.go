@@ -3,7 +3,6 @@ package daemon
 import (
 	"encoding/json"
 	"fmt"
-	"net/netip"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,7 +26,7 @@ import (
 func TestExportFitsTheFile(t *testing.T) {
 	const tenant = "aliases: {old@y.test: ann@y.test}\n"
 	p := newTestProgram(t, goodConfig(t, "quarantine: sender\n"+tenant))
-	err := p.site.Book().Put(t.Context(), "it@y.test",
+	err := p.site.Book().Put(t.Context(), settings.Author{Name: "it@y.test"},
 		settings.Change{Owner: "y.test", Kind: settings.Alias, Name: "info@y.test", Value: "ann@y.test"},
 		settings.Change{Owner: "tenant:", Kind: settings.Threshold, Name: "quarantine", Value: "8"},
 		settings.Change{Owner: "y.test", Kind: settings.Digest, Value: `{"at":["08:00"]}`},
@@ -152,7 +151,7 @@ domain_settings:
 			t.Errorf("the kind %s needs a row here", kind)
 		}
 	}
-	if err := p.site.Book().Put(t.Context(), "it", changes...); err != nil {
+	if err := p.site.Book().Put(t.Context(), settings.Author{Name: "it"}, changes...); err != nil {
 		t.Fatal(err)
 	}
 	for _, entry := range []string{"file:" + secret, "file:a@b.test", "file:b.test 192.0.2.1"} {
@@ -210,7 +209,7 @@ func TestExportCostsWhatItsChangesCost(t *testing.T) {
 		p := newTestProgram(t, goodConfig(t, "tenants:\n"+tenants.String()+
 			"  - name: large\n    domains: [y.test]\n    aliases:\n"+aliases.String()+"    mailboxes:\n"+mailboxes.String()))
 		for _, owner := range []string{"tenant:t7", "tenant:large", "u7@y.test"} {
-			if err := p.site.Book().Put(t.Context(), "it", settings.Change{Owner: owner, Kind: settings.Block, Name: "new.test", Value: "yes"}); err != nil {
+			if err := p.site.Book().Put(t.Context(), settings.Author{Name: "it"}, settings.Change{Owner: owner, Kind: settings.Block, Name: "new.test", Value: "yes"}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -233,7 +232,7 @@ func TestExportKeepsWhatTheFileHasWritten(t *testing.T) {
 	p := newTestProgram(t, goodConfig(t, `aliases: {old@y.test: "${file:`+mailbox+`}"}
 domain_settings: {.sub.test: {rules: {headers.no_date: {score: 3}}}}
 `))
-	err := p.site.Book().Put(t.Context(), "it",
+	err := p.site.Book().Put(t.Context(), settings.Author{Name: "it"},
 		settings.Change{Owner: "y.test", Kind: settings.Alias, Name: "info@y.test", Value: "ann@y.test"},
 		settings.Change{Owner: "a.sub.test", Kind: settings.Key, Name: "rules.literal.gtube.score", Value: "2"},
 		settings.Change{Owner: "b.sub.test", Kind: settings.SubjectMark, Value: "b"})

@@ -26,7 +26,7 @@ tenants:
     domain_settings: {.school.test: {language: nl}}
     mailboxes: {yuki@school.test: {language: ja}}
 `))
-	err := p.site.Book().Put(t.Context(), "it",
+	err := p.site.Book().Put(t.Context(), settings.Author{Name: "it"},
 		settings.Change{Owner: "tenant:school", Kind: settings.Brand, Name: "colour", Value: "#00f"},
 		settings.Change{Owner: "club.test", Kind: settings.Language, Value: "it"},
 		settings.Change{Owner: "ola@club.test", Kind: settings.Language, Value: "pl"})

@@ -198,7 +198,7 @@ func TestRequestsDoNotWalkTenants(t *testing.T) {
 			fmt.Fprintf(&file, "  - {name: t%d, domains: [d%[1]d.t.test], aliases: {info@d%[1]d.t.test: it@d%[1]d.t.test}, admins: [it@d%[1]d.t.test]}\n", i)
 		}
 		p := newTestProgram(t, goodConfig(t, file.String()))
-		if err := p.site.Book().Put(t.Context(), "it", settings.Change{Owner: "tenant:t1", Kind: settings.Admin, Name: "it@d2.t.test", Value: "yes"}); err != nil {
+		if err := p.site.Book().Put(t.Context(), settings.Author{Name: "it"}, settings.Change{Owner: "tenant:t1", Kind: settings.Admin, Name: "it@d2.t.test", Value: "yes"}); err != nil {
 			t.Fatal(err)
 		}
 		it := signIn(t, p, "user", "it@d2.t.test")

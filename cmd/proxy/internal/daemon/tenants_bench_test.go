@@ -83,7 +83,7 @@ routes:
 			settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Servers, Value: server},
 			settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Admin, Name: "it@" + name + ".test", Value: "yes"})
 		if i%500 == 499 {
-			if err := p.site.Book().Put(settings.WithOperator(b.Context(), true), "portal", changes...); err != nil {
+			if err := p.site.Book().Put(b.Context(), settings.Author{Name: "portal", IsOperator: true}, changes...); err != nil {
 				b.Fatal(err)
 			}
 			changes = nil
@@ -160,7 +160,7 @@ func measureTenants(b *testing.B, src config.Source, n int) {
 	})
 	measure("new-tenant-ms", ms, 20, func(i int) {
 		name := fmt.Sprint("new", i)
-		err := p.site.Book().Put(b.Context(), "portal", settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Tenant, Value: "yes"},
+		err := p.site.Book().Put(b.Context(), settings.Author{Name: "portal"}, settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Tenant, Value: "yes"},
 			settings.Change{Owner: name + ".test", Kind: settings.Domain, Value: name})
 		if p.site.Refresh(); err != nil || p.site.Policy().Route(name+".test") == nil {
 			b.Fatalf("%s has no route: %v", name, err)

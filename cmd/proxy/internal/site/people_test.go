@@ -278,7 +278,7 @@ func (f *firm) use(e *employee) {
 
 func (l *life) enrol(mailbox, id string) {
 	a := factor.Authenticator{Version: 1, ID: id, Mailbox: mailbox}
-	if err := l.anyPod().Book().Put(context.Background(), mailbox, settings.Change{Owner: mailbox, Kind: factor.Kind, Value: a.Text()}); err != nil {
+	if err := l.anyPod().Book().Put(context.Background(), settings.Author{Name: mailbox}, settings.Change{Owner: mailbox, Kind: factor.Kind, Value: a.Text()}); err != nil {
 		l.fail("%v", err)
 	}
 }

@@ -24,7 +24,7 @@ func TestChangedRoutesAmongProvisionedOnes(t *testing.T) {
 			changes = append(changes, settings.Change{Owner: policy.TenantOwner + name, Kind: settings.Tenant, Value: "yes"},
 				settings.Change{Owner: name + ".test", Kind: settings.Domain, Value: name})
 		}
-		if err := book.Put(t.Context(), "ops", changes...); err != nil {
+		if err := book.Put(t.Context(), settings.Author{Name: "ops"}, changes...); err != nil {
 			t.Fatal(err)
 		}
 		in, err := book.Policy(file, nil)

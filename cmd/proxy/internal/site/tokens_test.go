@@ -136,7 +136,7 @@ func TestOnlyAnOperatorsNewTokensOutlastHer(t *testing.T) {
 		fresh, old := l.addToken(l.anyPod().signIn("jo@a.test"), "new"), l.addToken(l.anyPod().signIn("jo@a.test"), "old")
 		book := l.anyPod().Book()
 		earlier := strings.Replace(book.Secret("tenant:x", settings.Token, "old"), `,"lasting":true`, "", 1) // as 0.12.0 writes it
-		if err := book.Put(t.Context(), "jo@a.test", settings.Change{Owner: "tenant:x", Kind: settings.Token, Name: "old", Value: earlier}); err != nil {
+		if err := book.Put(t.Context(), settings.Author{Name: "jo@a.test"}, settings.Change{Owner: "tenant:x", Kind: settings.Token, Name: "old", Value: earlier}); err != nil {
 			t.Fatal(err)
 		}
 		l.wantToken(old, "old", true)
