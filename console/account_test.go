@@ -67,7 +67,7 @@ var (
 // The commands print the API's reason; cmd/proxy tests that.
 func TestAllPlacesGiveOneAccount(t *testing.T) {
 	smtptest.Unraced(t, "TestEveryRoleAndRoute and the tests of the vault ask for the same pages")
-	rules := catalog.ListByGravity(catalog.Phishing)
+	rules := slices.DeleteFunc(catalog.ListIncoming(), func(name string) bool { return catalog.Find(name).Gravity != catalog.Phishing })
 	if len(rules) < 10 {
 		t.Fatal(rules)
 	}

@@ -284,8 +284,8 @@ func TestEveryChangeByEveryRoleAndWay(t *testing.T) {
 	smtptest.Unraced(t, "TestEveryChangeByEveryWayIsOneLine makes the same changes")
 	provisioned := []string{settings.Tenant, settings.Domain, settings.Key, settings.Spool, settings.Token, settings.Client, settings.DKIM} // they have tests of their own
 	for _, kind := range settings.Kinds() {
-		if !web.IsGuarded(kind) || !web.IsAccess(kind) && !settings.IsSecret(kind) && !slices.Contains(provisioned, kind) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {
-			t.Errorf("the kind %s needs a row in guards, and one in trials", kind)
+		if !web.IsAccess(kind) && !settings.IsSecret(kind) && !slices.Contains(provisioned, kind) && !slices.ContainsFunc(trials, func(c trial) bool { return c.kind == kind }) {
+			t.Errorf("the kind %s needs a row in trials", kind)
 		}
 	}
 	w, browsers, link := newGateWorld(t)

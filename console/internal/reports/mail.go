@@ -90,7 +90,7 @@ func (c *Pages) ReportMail(q *web.Call, in Reporting, as string, o *tracking.Out
 // ChooseRecipient returns the mailbox of a recipient who is in the message's tenant, or "".
 func (c *Pages) ChooseRecipient(o *tracking.Outcome) string {
 	for _, to := range o.To {
-		mailbox := c.Site.Mailbox(to.Address)
+		mailbox := c.backend.Mailbox(to.Address)
 		if _, ours := c.setup.TenantOf(mailbox); ours && to.Tenant == "" {
 			return mailbox
 		}

@@ -15,7 +15,6 @@ type Pages struct {
 	gate    *web.Gate
 	turns   *web.Turns
 	log     *web.Log
-	Site    backend.Site
 	backend backend.Site
 	kinds   web.Records
 	report  web.Reporter
@@ -28,7 +27,7 @@ type Pages struct {
 func New(from *web.Core) *Pages {
 	return &Pages{
 		setup: from.Setup, rights: from.Rights, gate: from.Gate, turns: from.Turns, log: from.Log,
-		Site: from.Config.Site, backend: from.Config.Site, kinds: from.Config.Book,
+		backend: from.Config.Site, kinds: from.Config.Book,
 		report:  func(ctx context.Context, r web.Report) (web.Reported, error) { return from.Config.Report(ctx, r) },
 		reports: make(chan struct{}, maxReports), uploads: make(chan struct{}, maxUploads),
 	}

@@ -245,12 +245,6 @@ func GuardedAs(change settings.Change) string {
 	return change.Kind
 }
 
-// IsGuarded reports whether there are rights for a kind of change. All others are refused.
-func IsGuarded(kind string) bool {
-	_, is := guards[kind]
-	return is
-}
-
 // IsFinal reports whether changes of a kind cannot be undone. The console never gets a secret's earlier value.
 func IsFinal(kind string) bool { return guards[kind].final || settings.IsSecret(kind) }
 

@@ -158,17 +158,6 @@ func ListIncoming() (names []string) {
 	return names
 }
 
-// ListByGravity returns the names of all rules of a gravity, sorted.
-func ListByGravity(g Gravity) (names []string) {
-	for name, r := range byName {
-		if r.Gravity == g {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
 // IsFixed reports whether the rule is one of ListFixed.
 func (r *Rule) IsFixed() bool { return r.IsIn(fixed...) }
 

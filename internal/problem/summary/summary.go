@@ -21,9 +21,6 @@ type Count struct {
 	N          int64
 }
 
-// Number returns N with commas.
-func (c Count) Number() string { return stats.FormatNumber(c.N) }
-
 // Outcomes is how many of the first lines of ListCounts add up to the incoming messages: 4. They are shown even if 0.
 const Outcomes = 4
 
