@@ -154,7 +154,7 @@ func TestFullDigestIsSetByTheForm(t *testing.T) {
 	w := newWorld(t)
 	v := w.as("user", ann)
 	for _, step := range []struct{ field, want string }{{"false", ""}, {"true", `"full":true`}, {"true", `"full":true`}, {"false", `"full":false`}} {
-		v.press("/settings/"+ann, "setting", "digest", "digest", "08:00", "full", step.field)
+		v.fillIn("/settings/"+ann+"?section=spam", "digest", "07:00", "full", step.field)
 		if got := w.book.Of(ann, settings.Digest)[0].Value; regexp.MustCompile(`"full":\w+`).FindString(got) != step.want {
 			t.Errorf("after %s: %s", step.field, got)
 		}

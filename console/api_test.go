@@ -147,7 +147,7 @@ func TestNotSaved(t *testing.T) {
 			t.Errorf("%s: %d", path, r.Code)
 		}
 	}
-	if r := v.press("/settings/tenant:school", "setting", "thresholds", "tag", "5"); r.Code != http.StatusServiceUnavailable || !strings.Contains(text(r), "Not saved") {
+	if r := v.fillIn("/settings/tenant:school?section=spam", "tag", "5"); r.Code != http.StatusServiceUnavailable || !strings.Contains(text(r), "Not saved") {
 		t.Errorf("the page of settings: %d", r.Code)
 	}
 }

@@ -227,7 +227,7 @@ func TestEnrolmentLink(t *testing.T) {
 	w, _ := newFactorWorld(t)
 	boss, help := w.byMail(schoolAdmin), w.byMail(schoolHelp)
 	require := func() int {
-		return boss.press("/settings/tenant:school", "setting", factor.Setting, factor.Setting, "required").Code
+		return boss.fillIn("/settings/tenant:school?section=staff", factor.Setting, "required").Code
 	}
 	if status := require(); status != http.StatusConflict {
 		t.Fatalf("the admin locks himself out: %d", status)

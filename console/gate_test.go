@@ -1,6 +1,7 @@
 package console
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"go/ast"
@@ -138,13 +139,20 @@ func (c trial) setting() (key string, value any, fields []string) {
 		_ = json.Unmarshal([]byte(c.value), &d)
 		return key, d, []string{key, d.At[0], "to", d.To}
 	case settings.Alias:
-		return key, map[string]string{c.name: c.value}, []string{key, c.name + " " + c.value}
+		return key, map[string]string{c.name: c.value}, nil
 	case settings.Servers:
 		return key, strings.Fields(c.value), []string{key, c.value}
 	case settings.Admin, settings.Helpdesk:
 		return key, []string{c.name}, []string{key, c.name}
 	}
 	return key, c.value, []string{key, c.value}
+}
+
+// sectionOf has the section of Settings with the field for a kind, unless that is the first.
+var sectionOf = map[string]string{
+	settings.Digest: "digest", settings.Language: "digest", settings.Brand: "digest",
+	settings.Servers: "domains", routing.TLS: "domains", settings.Recipients: "domains", backend.OutageKind: "domains",
+	settings.Admin: "staff", settings.Helpdesk: "staff", factor.Setting: "staff",
 }
 
 // ways are all ways in. Each tries to make a change and returns the answer, or nil if there is no
@@ -200,9 +208,12 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 			return v.press("/lists/"+c.owner, "banned", "links", "add", "page:bit.ly/a")
 		case c.isDecision():
 			return v.press("/quarantine/"+c.name+"/"+c.kind, "rcpt", c.owner)
+		case c.kind == settings.Alias:
+			s := v.saveAliases(c.owner, c.name+" "+c.value)
+			return &httptest.ResponseRecorder{Code: s.status, Body: bytes.NewBufferString(s.page)}
 		}
-		key, _, fields := c.setting()
-		return v.press("/settings/"+c.owner, append(fields, "setting", key)...)
+		_, _, fields := c.setting()
+		return v.fillIn("/settings/"+c.owner+"?section="+sectionOf[c.kind], fields...)
 	},
 	"list of held mail": func(v *visitor, c trial, _ string) *httptest.ResponseRecorder {
 		switch {
@@ -255,6 +266,7 @@ func newGateWorld(t *testing.T) (w *world, browsers map[rune]*visitor, link stri
 	w.fill()
 	w.rejectWrongly()
 	w.site.shadow = []string{"shadow"}
+	w.site.hasModel = true
 	w.site.tenants[2].Domains = []string{"pupils.test", "school.test"}
 	w.site.tenants[0].Helpdesk, w.site.tenants[0].Admins = []string{visitors['H']}, []string{visitors['A']}
 	for i := range w.site.tenants {
@@ -394,9 +406,9 @@ func TestPagesCallTheLinksAuthorSluice(t *testing.T) {
 func TestOperatorsAliasStays(t *testing.T) {
 	w, browsers, _ := newGateWorld(t)
 	browsers['o'].send("PATCH", "/settings/school.test", `{"aliases":{"ops@school.test":"tom@school.test"}}`)
-	r := browsers['a'].press("/settings/school.test", "setting", "aliases", "aliases", "Ops@school.test Tom@school.test\noffice@school.test "+ann)
-	if got := w.book.Of("school.test", settings.Alias); r.Code != http.StatusOK || len(got) != 2 {
-		t.Errorf("%d: %v", r.Code, got)
+	r := browsers['a'].saveAliases("school.test", "Ops@school.test Tom@school.test\noffice@school.test "+ann)
+	if got := w.book.Of("school.test", settings.Alias); r.status != http.StatusOK || len(got) != 2 {
+		t.Errorf("%d: %v", r.status, got)
 	}
 }
 

@@ -81,6 +81,20 @@ func (s shown) press(button string, changed ...string) shown {
 	return s.visitor.importText(s.path, fields)
 }
 
+// saveAliases types an owner's aliases, and confirms their preview if there is one.
+func (v *visitor) saveAliases(owner, typed string) shown {
+	s := v.importText("/settings/"+owner, map[string]string{"preview": "yes", "aliases": typed})
+	if s.status != http.StatusOK {
+		return s
+	}
+	return s.press("confirm")
+}
+
+// typeBesideFile sends aliases that are typed together with a file. The preview has no field to correct those.
+func (v *visitor) typeBesideFile(path, typed string) shown {
+	return v.importText(path, map[string]string{"preview": "yes", "aliases": typed, "file": "gym@school.test tom@school.test"})
+}
+
 func (s shown) want(status int, words ...string) shown {
 	t := s.visitor.w.t
 	t.Helper()
@@ -118,14 +132,31 @@ func TestImportOfAliases(t *testing.T) {
 	edited.press("show", "text", "gym@school.test tom@school.test\nlab@school.test tom@school.test").press("confirm")
 	saved("gym:tom lab:tom")
 
-	if r := it.press(page, "preview", "yes", "setting", "aliases", "aliases", "a@school.test b@school.test"); !strings.Contains(text(r), "To be removed: 2") {
+	if r := it.press(page, "preview", "yes", "aliases", "a@school.test b@school.test"); !strings.Contains(text(r), "To be removed: 2") {
 		t.Errorf("a form that is URL-encoded has no preview: %d", r.Code)
 	}
 	w.as("user", "help@school.test").importText(page, map[string]string{"aliases": "a@school.test b@school.test"}).want(403, "not change")
-	for typed, want := range map[string]string{"\na@school.test x@far.test": "Line 2, x@far.test: This address is not in your domains", "Eins;Zwei\na@school.test;b@school.test": "which column"} {
-		if r := it.press(page, "setting", "aliases", "aliases", typed); r.Code != 400 || !strings.Contains(text(r), want) {
-			t.Errorf("%q without a preview: %d", typed, r.Code)
-		}
+	it.saveAliases(owner, "\na@school.test x@far.test\ngym@school.test tom@school.test\nlab@school.test tom@school.test").want(200, "Line 2: x@far.test", "not in your domains")
+	it.typeBesideFile(page, "b@school.test tom@school.test\na@school.test x@far.test").want(400, "Line 2, x@far.test: This address is not in your domains")
+	it.typeBesideFile(page, "Eins;Zwei\na@school.test;b@school.test").want(400, "which column")
+	saved("gym:tom lab:tom")
+}
+
+// A page of 0.12.0 may be open during an upgrade. Its form for aliases names its setting, and has Reset.
+func TestFormForAliasesOfThePreviousRelease(t *testing.T) {
+	it := newWorld(t).as("user", schoolAdmin)
+	const page, owner = "/settings/tenant:school", "tenant:school"
+	open := func() string { return findIn(text(it.get(page+"?section=aliases")), `name="was.list" value="(\d+)"`) }
+	reset := func(was string) int {
+		return it.press(page+"?section=aliases", "setting", "aliases", "was.list", was, "do", "reset").Code
+	}
+	empty := open()
+	it.importText(page, map[string]string{"setting": "aliases", "preview": "yes", "was.list": empty, "aliases": "lab@school.test " + ann}).press("confirm").want(200, "Saved")
+	if status := reset(empty); status != http.StatusConflict || len(it.settings(owner).Set.Aliases) != 1 {
+		t.Errorf("Reset on an outdated page: %d", status)
+	}
+	if status := reset(open()); status != http.StatusOK || len(it.settings(owner).Set.Aliases) != 0 {
+		t.Errorf("Reset: %d", status)
 	}
 }
 
@@ -210,7 +241,7 @@ func TestImportOfEtcAliases(t *testing.T) {
 	for _, owner := range []string{"school.test", "tenant:school"} {
 		w := newWorld(t)
 		it := w.as("user", "it@school.test")
-		preview := it.importText("/settings/"+owner, map[string]string{"setting": "aliases", "preview": "yes", "file": file})
+		preview := it.importText("/settings/"+owner, map[string]string{"preview": "yes", "file": file})
 		wantInPage(t, preview.words, "To be added: 2", "taken for school.test", "team: ann, tom", "one mailbox", "a program", "bob@far.test", "never end")
 
 		var got settings.AddedAliases

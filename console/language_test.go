@@ -82,7 +82,7 @@ func TestNoEnglishIsLeftOnUsersPages(t *testing.T) {
 		{linkTo("block", link)}, {linkTo("allow", link), "none", ""}, {link}, {link, "allow", "on"}, {link}, {"/login", "address", "x"}, {"/login", "address", ann},
 		{"/quarantine", "do", "release"}, {"/quarantine", "do", "block", "id", held + " " + ann},
 		{"/lists/" + ann, "entries", "a@b.test\nc.test\nwww.d.test", "to", "allow"}, {"/lists/" + ann, "entries", "a*@b.test", "to", "block"},
-		{"/settings/" + ann, "setting", "sensitivity", "sensitivity", "strict"}, {"/settings/" + ann, "setting", "digest", "digest", "25:61"},
+		{"/settings/" + ann + "?section=spam", "sensitivity", "strict"}, {"/settings/" + ann + "?section=spam", "digest", "25:61"},
 		{"/changes"},
 	} {
 		v.wantJapanese(step)
@@ -137,7 +137,7 @@ func TestOrderOfLanguages(t *testing.T) {
 	want(sender, refusal, "es")
 	want(user, "/quarantine?language=ja", "ja")
 	want(user, "/quarantine", "ja")
-	user.press("/settings/"+ann, "setting", "language", "language", "de")
+	user.fillIn("/settings/"+ann+"?section=spam", "language", "de")
 	want(user, "/quarantine", "de")
 	want(admin, "/status", "en")
 	if r := admin.send("PATCH", "/settings/"+ann, `{"language": "tlh"}`); r.Code != 400 || !strings.Contains(text(r), "one of en, de") {
@@ -169,11 +169,10 @@ func TestBrandOnPages(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	admin := w.as("user", "it@school.test")
-	body := "--b\r\nContent-Disposition: form-data; name=setting\r\n\r\nbrand\r\n" +
-		"--b\r\nContent-Disposition: form-data; name=brand.name\r\n\r\n" + oddName + "\r\n" +
+	body := "--b\r\nContent-Disposition: form-data; name=brand.name\r\n\r\n" + oddName + "\r\n" +
 		"--b\r\nContent-Disposition: form-data; name=brand.colour\r\n\r\n#FD0\r\n" +
 		"--b\r\nContent-Disposition: form-data; name=brand.logo; filename=a.png\r\n\r\n" + svgLogo[strings.Index(svgLogo, "<"):] + "\r\n--b--\r\n"
-	if r := admin.do("POST", "/settings/tenant:school", "multipart/form-data; boundary=b", body); r.Code != 200 {
+	if r := admin.do("POST", "/settings/tenant:school?section=digest", "multipart/form-data; boundary=b", body); r.Code != 200 {
 		t.Fatal(text(r))
 	}
 	for _, logo := range []string{strings.Replace(svgLogo, "<circle", "<script/><circle", 1), "static/mark.svg", "file:static/mark.svg"} {

@@ -24,8 +24,9 @@ func TestEveryImportHasTheSameLimits(t *testing.T) {
 	const lists, school, limit = "/lists/tenant:school", "/settings/tenant:school", "200,000 cells"
 	for _, path := range []string{lists, schoolBoxes, school} {
 		it.importText(path, map[string]string{"to": "block", "file": cells}).want(413, limit)
-		if r := it.press(path, "to", "block", "setting", "aliases", map[string]string{lists: "entries", schoolBoxes: "pasted", school: "aliases"}[path], cells); r.Code != 413 {
-			t.Errorf("%s without a preview: %d", path, r.Code)
+		typed := map[string][]string{lists: {"to", "block", "entries", cells}, schoolBoxes: {"pasted", cells}, school: {"preview", "yes", "aliases", cells}}
+		if r := it.press(path, typed[path]...); r.Code != 413 {
+			t.Errorf("%s without a file: %d", path, r.Code)
 		}
 	}
 	ops.wantAnswer(413, limit, "POST", lists, `{"paste": {"block": "`+cells+`"}}`)

@@ -44,7 +44,7 @@ func TestSilentPodIsNoEmptyAnswer(t *testing.T) {
 		if got := text(v.send("POST", "/what-if", `{"owner": "tenant:school"}`)); strings.Contains(got, `"silent":["pod-2"]`) != silent {
 			t.Errorf("silent: %v, but %s", silent, got)
 		}
-		if got := text(v.press("/settings/tenant:school", "setting", "thresholds", "do", "try")); strings.Contains(got, "pod-2 did not answer") != silent {
+		if got := text(v.fillIn("/settings/tenant:school?section=spam", "do", "try")); strings.Contains(got, "pod-2 did not answer") != silent {
 			t.Errorf("silent: %v, but %s", silent, got)
 		}
 	}

@@ -59,7 +59,7 @@ var everyForm = map[string]sentForm{
 	"/forwarding":                  {visitors['o'], "/forwarding", "on=true&id=" + annsMail},
 	"/lists/{owner}":               {ann, "/lists/" + ann, "to=block&entries=pest.test"},
 	"/rules/{owner}":               {visitors['o'], "/rules/school.test", "setting=protected_name&name=Ann+Lee"},
-	"/settings/{owner}":            {ann, "/settings/" + ann, "setting=sensitivity&sensitivity=strict"},
+	"/settings/{owner}":            {ann, "/settings/" + ann + "?section=spam", "was.sensitivity=normal&sensitivity=strict"},
 	"/settings/{owner}/advanced":   {visitors['o'], "/settings/tenant:shop/advanced", "setting=tokens&name=portal"},
 	"/changes":                     {visitors['o'], "/changes", "time=TIME"},
 	"/login":                       {"", "/login", "address=" + ann},

@@ -66,7 +66,7 @@ func TestPastedSettings(t *testing.T) {
 	w := newWorld(t)
 	it := w.as("user", "it@school.test")
 	const page, owner = "/settings/tenant:school", "tenant:school"
-	it.press(page, "setting", "helpdesk", "helpdesk", "Lang, Eva <Eva@school.test>; Tom <tom@school.test>")
+	it.fillIn(page+"?section=staff", "helpdesk", "Lang, Eva <Eva@school.test>; Tom <tom@school.test>")
 	if got := it.settings(owner).Set.Helpdesk; !slices.Equal(got, []string{"eva@school.test", "tom@school.test"}) {
 		t.Errorf("helpdesk: %q", got)
 	}
@@ -75,23 +75,26 @@ func TestPastedSettings(t *testing.T) {
 		"Alias\tMailbox\noffice@school.test\tAnn <ann@school.test>", "office@school.test -> ann@school.test", "office@school.test: ann@school.test # why",
 		"Mailbox;Alias\nann@school.test;office@school.test", `"office@school.test","ann@school.test"`,
 	} {
-		it.press(page, "setting", "aliases", "do", "reset")
-		if r := it.press(page, "setting", "aliases", "aliases", typed); !maps.Equal(it.settings(owner).Set.Aliases, want) {
-			t.Errorf("%q: %s", typed, r.Body.String())
+		it.saveAliases(owner, "")
+		if got := it.settings(owner).Set.Aliases; len(got) > 0 {
+			t.Fatalf("an empty field leaves %v", got)
+		}
+		if s := it.saveAliases(owner, typed); !maps.Equal(it.settings(owner).Set.Aliases, want) {
+			t.Errorf("%q: %s", typed, s.words)
 		}
 	}
 	for _, c := range [][3]string{
 		{"helpdesk", `"ann@school.test" <tom@school.test>`, "stands in a name"},
 		{"helpdesk", "Eva Lang; Tom <tom@school.test>", "Eva Lang"},
 		{"helpdesk", "school.test", "not a mail address"},
-		{"aliases", "lab@school.test eva@school.test, tom@school.test", "An alias has one mailbox"},
-		{"aliases", "lab@school.test eva@school.test\nLab@school.test tom@school.test", "lab@school.test stands here twice"},
 	} {
-		if r := it.press(page, "setting", c[0], c[0], c[1]); r.Code != http.StatusBadRequest || !strings.Contains(r.Body.String(), c[2]) {
+		if r := it.fillIn(page+"?section=staff", c[0], c[1]); r.Code != http.StatusBadRequest || !strings.Contains(r.Body.String(), c[2]) {
 			t.Errorf("%q: %d %s", c[1], r.Code, r.Body.String())
 		}
 	}
-	if it.press(page, "setting", "helpdesk", "helpdesk", ""); len(it.settings(owner).Set.Helpdesk) > 0 {
+	it.typeBesideFile(page, "lab@school.test eva@school.test, tom@school.test").want(400, "An alias has one mailbox")
+	it.typeBesideFile(page, "lab@school.test eva@school.test\nLab@school.test tom@school.test").want(400, "lab@school.test stands here twice")
+	if it.fillIn(page+"?section=staff", "helpdesk", ""); len(it.settings(owner).Set.Helpdesk) > 0 {
 		t.Error("an empty field leaves the helpdesk")
 	}
 }

@@ -155,7 +155,7 @@ func TestPagesOfOthers(t *testing.T) {
 			{"/mail/" + clinicsID, nil}, {"/lists/clinic.test", nil}, {"/settings/tenant:clinic", nil}, {"/lists?owner=clinic.test", nil},
 			{"/settings?owner=dr@clinic.test", nil}, {"/status", nil}, {"/quarantine/" + theirs + "?rcpt=dr@clinic.test", nil},
 			{"/mail/" + clinicsID, []string{"owner", "dr@clinic.test"}},
-			{"/settings/tenant:clinic", []string{"setting", "thresholds", "reject", "99"}},
+			{"/settings/tenant:clinic?section=spam", []string{"was.reject", "15", "reject", "99"}},
 			{"/quarantine/" + theirs + "/release", []string{"rcpt", "dr@clinic.test"}},
 		} {
 			answer := func() int {

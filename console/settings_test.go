@@ -3,9 +3,12 @@ package console
 import (
 	"encoding/json"
 	"fmt"
+	"html"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -54,34 +57,84 @@ func TestEachSetting(t *testing.T) {
 	}
 }
 
+// fillIn opens a section of Settings, and sends its form with some fields changed. It sends those even if the page
+// lacks them, so that a test can see them refused.
+func (v *visitor) fillIn(path string, changed ...string) *httptest.ResponseRecorder {
+	fields := slices.Clone(changed)
+	for _, m := range shownField.FindAllStringSubmatch(text(v.get(path)), -1) {
+		name, value := m[1], html.UnescapeString(m[2])
+		fields = append(fields, "was."+name, value)
+		if !hasField(changed, name) {
+			fields = append(fields, name, value)
+		}
+	}
+	return v.press(path, fields...)
+}
+
+var shownField = regexp.MustCompile(`name="was\.([^"]+)" value="([^"]*)"`)
+
+func hasField(fields []string, name string) bool {
+	for pair := range slices.Chunk(fields, 2) {
+		if pair[0] == name {
+			return true
+		}
+	}
+	return false
+}
+
 // The forms of the page change settings, and show a refused value again.
 func TestSettingsForms(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
-	it, page := w.as("user", "it@school.test"), "/settings/tenant:school"
-	it.press(page, "setting", "thresholds", "tag", "6", "quarantine", "8,5", "reject", "15")
+	it, page := w.as("user", "it@school.test"), "/settings/tenant:school?section=spam"
+	it.fillIn(page, "tag", "6", "quarantine", "8,5", "reject", "15")
 	set := it.settings("tenant:school").Set.Thresholds
 	if set.Tag != nil || set.Reject != nil || set.Quarantine == nil || *set.Quarantine != 8.5 {
 		t.Errorf("only what is different is set: %+v", set)
 	}
-	r := it.press(page, "setting", "thresholds", "tag", "6", "quarantine", "5", "reject", "15")
+	r := it.fillIn(page, "tag", "6", "quarantine", "5", "reject", "15")
 	if body := text(r); r.Code != http.StatusBadRequest || !strings.Contains(body, "Must be 6 or more, where tagging begins.") || !strings.Contains(body, `value="5" aria-invalid`) {
 		t.Errorf("holding before marking: %d\n%s", r.Code, body)
 	}
 	before := len(w.book.all())
-	if body := text(it.press(page, "setting", "thresholds", "tag", "1", "quarantine", "3", "reject", "4", "do", "try")); !strings.Contains(body, "would have") || len(w.book.all()) != before {
+	if body := text(it.fillIn(page, "tag", "1", "quarantine", "3", "reject", "4", "do", "try")); !strings.Contains(body, "would have") || len(w.book.all()) != before {
 		t.Errorf("a trial:\n%s", body)
 	}
-	it.press(page, "setting", "thresholds", "do", "reset")
+	it.fillIn(page, "reset", "quarantine")
 	if set := it.settings("tenant:school").Set.Thresholds; set != (policy.Thresholds{}) {
 		t.Errorf("back to the file's: %+v", set)
 	}
-	it.press(page, "setting", "aliases", "aliases", "office@school.test  ann@school.test\r\n\r\nlab@school.test tom@school.test")
+	it.saveAliases("tenant:school", "office@school.test  ann@school.test\r\n\r\nlab@school.test tom@school.test")
 	if got := it.settings("tenant:school").Set.Aliases; len(got) != 2 || got["office@school.test"] != "ann@school.test" {
 		t.Errorf("aliases: %v", got)
 	}
-	if body := text(it.press(page, "setting", "aliases", "aliases", "office@school.test")); !strings.Contains(body, "Write two addresses on each line") {
+	if body := it.importText("/settings/tenant:school", map[string]string{"aliases": "office@school.test"}).words; !strings.Contains(body, "Write two addresses on each line") {
 		t.Errorf("half an alias:\n%s", body)
+	}
+}
+
+func TestSectionRefusesWhatItDoesNotOffer(t *testing.T) {
+	w := newWorld(t)
+	w.provideAll()
+	w.site.tenants[2].May.Admins = []string{"settings"}
+	const page = "/settings/tenant:school"
+	it, ops := w.as("user", schoolAdmin), w.as("operator", "")
+	for i, r := range []*httptest.ResponseRecorder{
+		ops.fillIn(page+"?section=domains", "was.domains", "school.test", "domains", "new.test"), // a domain has its own page, which asks before it removes
+		ops.fillIn(page+"?section=domains", "was.domains", "school.test", "reset", "domains"),
+		it.fillIn(page+"?section=domains", "was.servers", "", "servers", "mx3.school.test"),
+		it.fillIn(page+"?section=domains", "was.tls", "", "tls", "may"),
+		it.fillIn(page+"?section=domains", "servers", "mx3.school.test", "do", "try"),
+		it.fillIn(page+"?section=staff", "was.admins", "", "admins", ann),
+		it.press(page+"?section=aliases", "was.list", "0", "do", "reset"),
+		ops.press(page+"/advanced", "setting", "greylist", "name", "new"),
+	} {
+		if r.Code != http.StatusForbidden {
+			t.Errorf("form %d: %d", i, r.Code)
+		}
+	}
+	if all := w.book.all(); len(all) > 0 {
+		t.Errorf("saved: %v", all)
 	}
 }
 

@@ -30,6 +30,7 @@ type fakeSite struct {
 	durable     bool
 	tested      []string
 	stores      bool // the school has copies and a spool
+	hasModel    bool
 	changed     func(owner string) backend.Values
 	lesson      fakeLesson            // the last one
 	isProtected func() bool           // the console has ended shadow mode

@@ -85,8 +85,14 @@ func (s *fakeSite) TenantNames() (all []string) {
 	return all
 }
 
-func (*fakeSite) HasModel() bool                        { return false }
-func (*fakeSite) FindModelUse(string) *backend.ModelUse { return nil }
+func (s *fakeSite) HasModel() bool { return s.hasModel }
+
+func (s *fakeSite) FindModelUse(string) *backend.ModelUse {
+	if !s.hasModel {
+		return nil
+	}
+	return &backend.ModelUse{On: true}
+}
 
 func (*fakeSite) BeginLesson(lesson.Options) (lesson.Lesson, error) {
 	return nil, errors.ErrUnsupported

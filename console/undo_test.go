@@ -103,13 +103,16 @@ func makeRandomForm(random *rand.Rand) (path string, fields []string) {
 	case 3:
 		return "/lists/" + owner, []string{"banned", "words", pick("add", "remove"), pick("casino", "lottery") + "\n" + pick("gift cards", "casino")}
 	case 4:
-		return "/settings/" + owner, []string{"setting", "thresholds", "tag", fmt.Sprint(low), "quarantine", fmt.Sprint(low + 3), "reject", pick("7", "8", "")}
+		return "/settings/" + owner + "?section=spam", []string{"tag", fmt.Sprint(low), "quarantine", fmt.Sprint(low + 3), "reject", pick("7", "8", "")}
 	case 5:
-		return "/settings/" + owner, []string{"setting", pick("thresholds", "digest", "language"), "do", "reset"}
+		if name := pick("thresholds", "digest", "language"); name != "thresholds" {
+			return "/settings/" + owner + "?section=digest", []string{"reset", name}
+		}
+		return "/settings/" + owner + "?section=spam", []string{"reset", "tag", "reset", "quarantine", "reset", "reject"}
 	case 6:
-		return "/settings/" + owner, []string{"setting", "digest", "digest", pick("08:00", "14:00")}
+		return "/settings/" + owner + "?section=digest", []string{"digest", pick("08:00", "14:00")}
 	case 7:
-		return "/settings/" + owner, []string{"setting", "language", "language", pick("de", "fr")}
+		return "/settings/" + owner + "?section=digest", []string{"language", pick("de", "fr")}
 	}
 	return "/mail", []string{"do", pick("allow", "block"), "id", annsMail, "id", "4F4HGT0NQ0Y70.1"}
 }
@@ -125,7 +128,11 @@ func TestRandomSavesAreUndone(t *testing.T) {
 			w.pass(time.Duration(random.IntN(2)) * time.Second) // a clock that stands must not join two Saves
 			path, fields := makeRandomForm(random)
 			before := w.inForce()
-			page := text(it.press(path, fields...))
+			send := it.press
+			if strings.HasPrefix(path, "/settings/") {
+				send = it.fillIn
+			}
+			page := text(send(path, fields...))
 			after := w.inForce()
 			if slices.Equal(before, after) {
 				continue
@@ -141,7 +148,7 @@ func TestRandomSavesAreUndone(t *testing.T) {
 			w.wantInForce(after)
 			undone[fields[0]]++
 		}
-		for _, form := range []string{"to", "banned", "setting", "do"} {
+		for _, form := range []string{"to", "banned", "tag", "reset", "digest", "language", "do"} {
 			if undone[form] == 0 {
 				t.Errorf("seed %d: no form with %s has changed anything: %v", seed, form, undone)
 			}
@@ -152,7 +159,7 @@ func TestRandomSavesAreUndone(t *testing.T) {
 func TestOneSaveIsOneRow(t *testing.T) {
 	w := newWorld(t)
 	it := w.as("user", "it@school.test")
-	it.press("/settings/"+ann, "setting", "thresholds", "tag", "2", "quarantine", "3", "reject", "5")
+	it.fillIn("/settings/"+ann+"?section=spam", "tag", "2", "quarantine", "3", "reject", "5")
 	page := text(it.get("/changes"))
 	wantTexts(t, page, []string{"Points for tagging", "Points for quarantining", "Points for rejecting", "Edits of the configuration file are not listed."})
 	if rows, records := countRows(page), strings.Count(text(it.send("GET", "/changes", "")), `"kind"`); rows != 1 || records != 3 {

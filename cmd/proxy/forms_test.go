@@ -117,7 +117,7 @@ user_rules: [{name: old, when: 'header("subject") matches "^old"', action: rejec
 
 	s.send("451 4.7.1 Relay", "a@x.test", "ann@new.test", "", "")
 	s.press("operator", "/domains/new.test", 200, "Mail for this domain is accepted")
-	s.press("operator", "/settings/new.test", 400, "STARTTLS", "setting", "servers", "tls", "verify")
+	s.press("operator", "/settings/new.test?section=domains", 400, "STARTTLS", "was.tls", "", "tls", "verify")
 	for range 2 {
 		s.send("250", "a@x.test", ann, "program", "a.exe")
 		s.send("55", "a@x.test", ann, "Re: "+strings.ToUpper(phrase), "a.txt")
@@ -160,10 +160,10 @@ tenants:
 	s.press(shop, "/rules/shop.test", 409, "Another rule", "setting", "rule", "edit", "yes", "name", "ours", "when", "false", "action", "tag")
 	s.press(shop, "/rules/shop.test", 400, "Only an operator", "setting", "rule", "name", "a", "when", "true", "action", "divert", "route", "other")
 
-	s.press(firm, "/settings/tenant:firm", 403, "", "setting", "servers", "tls", "may")
+	s.press(firm, "/settings/tenant:firm?section=domains", 403, "", "was.tls", "", "tls", "may")
 	s.operate(`PATCH /settings/tenant:shop {"tls": "pin"}`, "400 ", "verify, may or none")
 	s.operate(`PATCH /settings/tenant:shop {"tls": "verify"}`, "400 ", "STARTTLS")
-	s.press(shop, "/settings/tenant:shop", 200, "Saved", "setting", "servers", "tls", "may")
+	s.press(shop, "/settings/tenant:shop?section=domains", 200, "Saved", "was.tls", "", "tls", "may")
 	s.operate("GET /settings/shop.test", `"tls":"may"`)
 	s.press(shop, "/domains/new.test?tenant=shop", 409, "Prove that")
 	s.dns.Set(t, `_sluice.new.test. 600 IN TXT "tenant=shop host=127.0.0.1"`)

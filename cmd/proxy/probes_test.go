@@ -80,8 +80,8 @@ tenants: [{name: firm, may: {admins: [domains]}}]
 	put("second", "denied9 second", busy, "200 ", "refuses postmaster@denied9.test")
 	put("t2", "denied0 later new", startChoosyServer(t), "200 ", "defers postmaster@later.test")
 
-	s.press("operator", "/settings/tenant:t1", 200, "refuses postmaster@denied.test", "setting", "servers", "servers", firms, "do", "try")
-	s.press("operator", "/settings/tenant:t1", 200, template+" refuses postmaster@denied.test", "setting", "servers", "do", "reset")
+	s.press("operator", "/settings/tenant:t1?section=domains", 200, "refuses postmaster@denied.test", "servers", firms, "do", "try")
+	s.press("operator", "/settings/tenant:t1?section=domains", 200, template+" refuses postmaster@denied.test", "reset", "servers")
 	s.press("operator", "/tenants", 200, template+" refuses postmaster@denied7.test", "name", "shop", "domains", "denied7.test")
 	s.operate(`PATCH /settings/tenant:firm {"servers": ["`+firms+`"]}`, "200 ", "Wildcard domains were not tested")
 	s.dns.Set(t, `_sluice.denied8.test. 600 IN TXT "tenant=firm host=127.0.0.1"`)

@@ -62,7 +62,7 @@ func (g *together) logChangesOnce() {
 	at := "http://" + g.members[1].admin
 	open(browser.Get(at + "/login/" + strings.Fields(sealed)[0]))
 	want("change command sign_in true", "sign_in sluice console <nil> true")
-	open(browser.PostForm(at+"/settings/trail@y.test", url.Values{"setting": {"sensitivity"}, "sensitivity": {"strict"}}))
+	open(browser.PostForm(at+"/settings/trail@y.test?section=spam", url.Values{"was.sensitivity": {"normal"}, "sensitivity": {"strict"}}))
 	want("change sluice console sensitivity true")
 	var page struct{ Changes []struct{ Time string } }
 	g.api(1, "GET /changes", "", &page)

@@ -25,7 +25,7 @@ import (
 )
 
 // Each section has one form. Its changed fields become the JSON that a program would send, so that both are handled by
-// the same code. Up to 0.6.0 each setting had a form, which names it in the field "setting".
+// the same code.
 
 func (c *Pages) fillSettings(q *web.Call) (any, error) {
 	owner, err := c.rights.OwnerOf(q)
@@ -38,11 +38,7 @@ func (c *Pages) fillSettings(q *web.Call) (any, error) {
 	if err := readUpload(q); err != nil {
 		return nil, err
 	}
-	name := q.Form("setting")
-	if name != "" && !c.mayChange(q.Who, owner)[name] || name == "domains" { // a domain has its own page, which asks before it removes
-		return nil, web.ErrForbidden
-	}
-	return c.saveSection(q, owner, cmp.Or(name, q.URL.Query().Get("section")))
+	return c.saveSection(q, owner, q.URL.Query().Get("section"))
 }
 
 // saveSection saves all changes in a form or none, or only tries its thresholds or servers.
@@ -150,12 +146,12 @@ func (c *Pages) readSection(q *web.Call, page *SettingsPage) (map[string]json.Ra
 	if conflict != nil {
 		return nil, conflict
 	}
-	if q.Form("setting") != "" {
-		all = readSingleSetting(q, page)
+	if q.PostForm.Has("was.list") && q.Form("do") == "reset" { // the form for aliases has this button in 0.12.0
+		all["aliases"] = edits{"aliases": nil}
 	}
 	in := map[string]json.RawMessage{}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		value, err := c.filled(q.Who, page, name, all[name])
+		value, err := c.filled(page, name, all[name])
 		if err != nil {
 			return nil, err
 		}
@@ -178,34 +174,10 @@ func (p *SettingsPage) Shown() web.Shown {
 	return all
 }
 
-// readSingleSetting returns the edits of a form that names its setting, and does not say what it has shown.
-func readSingleSetting(q *web.Call, page *SettingsPage) map[string]edits {
-	name := q.Form("setting")
-	e := edits{name: new(q.PostForm.Get(name))}
-	for field := range q.PostForm {
-		if field != "aliases" && (field != "brand.logo" || q.Form(field)+q.Form("no_logo") != "") { // errors in aliases count lines
-			e[field] = new(q.Form(field))
-		}
-	}
-	if q.Form("do") == "reset" {
-		e = nil
-	}
-	all := map[string]edits{name: e}
-	if name == "servers" && q.PostForm.Has("tls") {
-		all["tls"] = e
-		if e != nil && q.Form("tls") != page.Set.TLS && slices.Equal(withPorts(imports.Words(q.Form(name))), page.Now.Servers) {
-			delete(all, name) // they go on following the configuration file
-		}
-	}
-	return all
-}
-
 // filled returns the value of a setting after some edits, or nil to reset it.
-func (c *Pages) filled(p *web.Person, page *SettingsPage, name string, e edits) (any, error) {
+func (c *Pages) filled(page *SettingsPage, name string, e edits) (any, error) {
 	_, isKey := provision.FindKey(page.Owner, name)
 	switch text := e[name]; {
-	case e == nil:
-		return nil, nil
 	case name == "thresholds":
 		return filledThresholds(page.Now.Thresholds, e)
 	case name == "digest":
@@ -216,8 +188,6 @@ func (c *Pages) filled(p *web.Person, page *SettingsPage, name string, e edits) 
 		return nil, nil
 	case isKey:
 		return c.filledKey(page.Owner, name, *text)
-	case name == "aliases":
-		return readAliases(*text, "", c.routed(p, page.Owner))
 	case name == "admins", name == "helpdesk":
 		return imports.ReadField(name, *text)
 	case name == "servers":
@@ -316,9 +286,7 @@ func readUpload(q *web.Call) error {
 func filledBrand(e edits) edits {
 	out := edits{}
 	for name, text := range e {
-		if part, is := strings.CutPrefix(name, "brand."); is {
-			out[part] = text
-		}
+		out[strings.TrimPrefix(name, "brand.")] = text
 	}
 	return out
 }

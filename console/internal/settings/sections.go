@@ -73,12 +73,10 @@ func isUsersPage(owner string, allowed may) bool {
 	return web.IsMailbox(owner) && !allowed["thresholds"]
 }
 
-// openSection returns the page of a section, given by its name or by one of its settings. The default is the first.
+// openSection returns the page of a section. The default is the first.
 func (c *Pages) openSection(q *web.Call, owner, name string) *SettingsPage {
 	page, all := c.settingsOf(q.Who, owner), c.listSections(q, owner)
-	s := all[max(0, slices.IndexFunc(all, func(s section) bool {
-		return s.Name == name || slices.Contains(strings.Fields(s.settings), name)
-	}))]
+	s := all[max(0, slices.IndexFunc(all, func(s section) bool { return s.Name == name }))]
 	page.Section = s.Name
 	if s.listCards != nil {
 		page.Cards = s.listCards(c, q, page, c.listLayers(owner))

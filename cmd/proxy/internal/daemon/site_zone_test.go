@@ -26,6 +26,10 @@ func TestTimeZoneInSettings(t *testing.T) {
 	h.operate(`PUT /tenants/shop {}`, "20")
 	h.operate(`PATCH /settings/tenant:shop {"domains":["shop.test"]}`, "200")
 	ops := signIn(t, h.Proxy, "operator", "")
+	save := func(path, changes string, wants ...string) {
+		t.Helper()
+		ops.openForm(path+"?section=digest")(changes, wants...)
+	}
 	for _, tenant := range []string{"school", "shop"} { // of the file, and of the API
 		page, ann := "/settings/tenant:"+tenant, "ann@"+tenant+".test"
 		wantZone := func(at, zone string) {
@@ -35,14 +39,14 @@ func TestTimeZoneInSettings(t *testing.T) {
 				t.Errorf("%s: %s, want %s in %s", tenant, got, at, zone)
 			}
 		}
-		ops.post("/settings/tenant:", "setting=digest&digest=08:00&zone=Japan", "Time in Japan.")
-		ops.post("/settings/"+ann, "setting=digest&digest=07:00", "Saved")
+		save("/settings/tenant:", "digest=08:00&zone=Japan", "Time in Japan.")
+		save("/settings/"+ann, "digest=07:00", "Saved")
 		wantZone("08:00", "Japan")
 
-		ops.post(page, "setting=digest&digest=08:00&zone=+America/New+York", `name="zone" value="America/New_York"`)
-		ops.post("/settings/tenant:", "setting=digest&digest=09:00&zone=Japan", "Saved")
+		save(page, "digest=08:00&zone=+America/New+York", `name="zone" value="America/New_York"`)
+		save("/settings/tenant:", "digest=09:00&zone=Japan", "Saved")
 		for _, wrong := range []string{"Berlin", "Local", "%2B02:00", "Europe", "<b>"} {
-			ops.post(page, "setting=digest&digest=10:00&zone="+wrong, `<em id="w-zone">There is no such time zone`)
+			save(page, "digest=10:00&zone="+wrong, "Not saved", `<em id="w-zone">There is no such time zone`)
 		}
 		wantZone("09:00", "America/New_York")
 		if text, err := h.site.Export("", h.console.At); err != nil || !strings.Contains(text, "America/New_York") {
@@ -54,11 +58,11 @@ func TestTimeZoneInSettings(t *testing.T) {
 		last := regexp.MustCompile(`"time":"(.*?)"`).FindStringSubmatch(h.operate("GET /changes"))[1]
 		ops.post("/changes", "time="+url.QueryEscape(last), "Undone")
 		wantZone("09:00", "America/New_York")
-		ops.post(page, "setting=digest&do=reset", "Saved")
+		save(page, "reset=digest&reset=zone", "Saved")
 		wantZone("09:00", "Japan")
 
-		ops.post(page, "setting=digest&digest=06:00&zone=Japan", "Saved")
-		ops.post("/settings/tenant:", "setting=digest&digest=09:00&zone=", "Saved")
+		save(page, "digest=06:00&zone=Japan", "Saved")
+		save("/settings/tenant:", "digest=09:00&zone=", "Saved")
 		wantZone("06:00", "UTC")
 	}
 }

@@ -156,7 +156,7 @@ func TestAnAdminsAliasStaysInHisDomains(t *testing.T) {
 	withAdmin(t, func(l *life, it string, _ *int) {
 		for _, to := range []string{"bob@y.test", "bob@stranger.test"} {
 			l.want(400, it, patchX+`{"aliases": {"new@a.test": "`+to+`"}}`)
-			l.wantWords(l.browse(it, aliasesOfX, url.Values{"setting": {"aliases"}, "aliases": {"new@a.test " + to}}), "is not in your domains")
+			l.wantWords(l.browse(it, aliasesOfX, url.Values{"preview": {"yes"}, "aliases": {"new@a.test " + to}, "file": {"lab@a.test kim@b.test"}}), "is not in your domains")
 			l.wantWords(l.browse(it, aliasesOfX, url.Values{"preview": {"yes"}, "aliases": {"new@a.test " + to}}), "To be added: 0", "is not in your domains")
 		}
 		l.must(operatorToken, patchX+`{"aliases": {"old@a.test": "bob@y.test"}}`, nil)
