@@ -235,6 +235,17 @@ func TestJSONAsProgramsSendIt(t *testing.T) {
 	ops.wantAnswer(400, "at byte 2", "PATCH", school, `{'brand': null}`)
 }
 
+func TestRefusedFileOfAliasesNamesTheCause(t *testing.T) {
+	it := newWorld(t).as("user", schoolAdmin)
+	for file, cause := range map[string]string{"a\x00:\x00 \x00a\x00n\x00n\x00": "UTF-16 without a byte order mark", "PK\x03\x04": "not text"} {
+		it.importText("/settings/tenant:school", map[string]string{"file": file}).want(400, cause)
+		r := it.do("POST", web.APIPath+"/settings/tenant:school/aliases", "text/plain", file)
+		if answer := text(r); r.Code != http.StatusBadRequest || !strings.Contains(answer, cause) {
+			t.Errorf("%q by the API: %d %s", file, r.Code, answer)
+		}
+	}
+}
+
 func TestImportOfEtcAliases(t *testing.T) {
 	const file = "# aliases\nann.lee: ann\nlee: ann.lee\nteam: ann,\n\ttom\nrt: \"|/bin/rt\"\nfar: bob@far.test\na: b\nb: a\n"
 	want := map[string]string{"ann.lee@school.test": ann, "lee@school.test": "ann.lee@school.test"}

@@ -24,7 +24,17 @@ const (
 	maxEditable = 64 << 10
 )
 
-var ErrNotText = web.BadInput("", "This file is not text: save it as CSV in UTF-8.")
+// DecodeFile returns the text of an uploaded file, or a failure that says why it has none.
+func DecodeFile(content []byte) (string, error) {
+	text, err := textfile.Decode(content)
+	if errors.Is(err, textfile.ErrUnsupported) {
+		return "", web.BadInput("", fmt.Sprintf("This file is %v.", err))
+	}
+	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" { // a code page does no harm in names
+		return "", web.BadInput("", "This file is not text: save it as CSV in UTF-8.")
+	}
+	return text, nil
+}
 
 // WantsPreview reports whether a request comes from the form of an import or from its preview, in either encoding.
 // Forms of older pages save at once.
@@ -56,12 +66,8 @@ func ReadForm(q *web.Call, field string) (typed, file string, err error) {
 	if err != io.EOF && err != http.ErrNotMultipart {
 		return "", "", web.BodyError(err, web.BrokenForm)
 	}
-	file, err = textfile.Decode(upload)
-	if errors.Is(err, textfile.ErrUnsupported) {
-		return "", "", web.BadInput("", fmt.Sprintf("This file is %v.", err))
-	}
-	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" { // a code page does no harm in names
-		return "", "", ErrNotText
+	if file, err = DecodeFile(upload); err != nil {
+		return "", "", err
 	}
 	if int64(len(file)) > limit { // UTF-16 can grow, and Confirm would fail
 		return "", "", web.TooLarge(limit)

@@ -3,7 +3,6 @@ package settings
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -13,7 +12,6 @@ import (
 	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/internal/parse/addrlist"
-	"sluice/internal/parse/textfile"
 	"sluice/policy"
 	"sluice/settings"
 )
@@ -161,9 +159,9 @@ func (c *Pages) addAliases(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, web.BodyError(err, "The request has not arrived whole.")
 	}
-	text, err := textfile.Decode(body)
-	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" {
-		return nil, imports.ErrNotText
+	text, err := imports.DecodeFile(body)
+	if err != nil {
+		return nil, err
 	}
 	o, page := c.optionsForAliases(owner), &imports.Preview{Adds: true}
 	found, _, err := imports.AdmitText(text, o)
