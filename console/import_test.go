@@ -160,6 +160,14 @@ func TestFormForAliasesOfThePreviousRelease(t *testing.T) {
 	}
 }
 
+func TestAliasesWithoutPreviewAreSaved(t *testing.T) {
+	it := newWorld(t).as("user", schoolAdmin)
+	r := it.press("/settings/tenant:school?section=aliases", "aliases", "lab@school.test "+ann)
+	if got := it.settings("tenant:school").Set.Aliases; r.Code != http.StatusOK || got["lab@school.test"] != ann {
+		t.Errorf("%d, and the aliases are %v", r.Code, got)
+	}
+}
+
 func TestTypedAliasDoesNotChangeHowAFileIsRead(t *testing.T) {
 	it := newWorld(t).as("user", "it@school.test")
 	form := map[string]string{"aliases": "new@school.test ann@school.test", "file": "Eins;Zwei\r\neva@school.test;lab@school.test\r\n"}

@@ -37,7 +37,7 @@ func DecodeFile(content []byte) (string, error) {
 }
 
 // WantsPreview reports whether a request comes from the form of an import or from its preview, in either encoding.
-// Forms of older pages save at once.
+// Any other saves at once.
 func WantsPreview(q *web.Call) bool {
 	return web.IsImport(q.Request) || q.PostForm.Has("preview")
 }

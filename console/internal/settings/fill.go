@@ -148,10 +148,12 @@ func (c *Pages) readSection(q *web.Call, page *SettingsPage) (map[string]json.Ra
 	}
 	if q.PostForm.Has("was.list") && q.Form("do") == "reset" { // the form for aliases has this button in 0.12.0
 		all["aliases"] = edits{"aliases": nil}
+	} else if q.PostForm.Has("aliases") { // without a preview they are saved at once, like mailboxes
+		all["aliases"] = edits{"aliases": new(q.PostForm.Get("aliases"))}
 	}
 	in := map[string]json.RawMessage{}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		value, err := c.filled(page, name, all[name])
+		value, err := c.filled(q.Who, page, name, all[name])
 		if err != nil {
 			return nil, err
 		}
@@ -175,7 +177,7 @@ func (p *SettingsPage) Shown() web.Shown {
 }
 
 // filled returns the value of a setting after some edits, or nil to reset it.
-func (c *Pages) filled(page *SettingsPage, name string, e edits) (any, error) {
+func (c *Pages) filled(p *web.Person, page *SettingsPage, name string, e edits) (any, error) {
 	_, isKey := provision.FindKey(page.Owner, name)
 	switch text := e[name]; {
 	case name == "thresholds":
@@ -188,6 +190,8 @@ func (c *Pages) filled(page *SettingsPage, name string, e edits) (any, error) {
 		return nil, nil
 	case isKey:
 		return c.filledKey(page.Owner, name, *text)
+	case name == "aliases":
+		return readAliases(*text, "", c.routed(p, page.Owner))
 	case name == "admins", name == "helpdesk":
 		return imports.ReadField(name, *text)
 	case name == "servers":
