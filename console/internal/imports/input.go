@@ -4,7 +4,6 @@ import (
 	"compress/flate"
 	"encoding/base64"
 	"errors"
-	"fmt"
 	"io"
 	"mime/multipart"
 	"net/http"
@@ -28,7 +27,7 @@ const (
 func DecodeFile(content []byte) (string, error) {
 	text, err := textfile.Decode(content)
 	if errors.Is(err, textfile.ErrUnsupported) {
-		return "", web.BadInput("", fmt.Sprintf("This file is %v.", err))
+		return "", web.BadInput("", "This file has an encoding that is not supported: save it as UTF-8.")
 	}
 	if wrong, is := errors.AsType[*textfile.EncodingError](err); is && wrong.Kind != "" { // a code page does no harm in names
 		return "", web.BadInput("", "This file is not text: save it as CSV in UTF-8.")

@@ -82,7 +82,7 @@ func TestEveryCauseHasASentenceInEveryLanguage(t *testing.T) {
 }
 
 func TestRefusedFileNamesTheCause(t *testing.T) {
-	for file, want := range map[string]string{"a\x00@\x00y\x00.\x00z\x00": "unsupported encoding", "PK\x03\x04": "not text"} {
+	for file, want := range map[string]string{"a\x00@\x00y\x00.\x00z\x00": "encoding that is not supported", "PK\x03\x04": "not text"} {
 		q := &web.Call{Request: httptest.NewRequest("POST", "/", nil)}
 		q.PostForm = url.Values{"file": {file}}
 		if _, _, err := ReadForm(q, "add"); err == nil || !strings.Contains(err.Error(), want) {
