@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"iter"
 	"regexp"
 	"slices"
@@ -44,31 +45,26 @@ func piecesOf(text string, size int) iter.Seq[piece] {
 	}
 }
 
-// blankValues returns a file with empty lines in place of the maps and lists below some keys of its top level. If the rest
-// may refer to an anchor in these, it returns the whole file.
+// blankValues returns a file with empty lines in place of the maps and lists below some keys of its top level. If a line
+// there does not fit those above it, it may be meant for the top level, and the whole file is returned.
 func blankValues(text string, keys []string) string {
-	if len(keys) == 0 {
-		return text
-	}
 	var o outline
 	var rest strings.Builder
-	var anchors [][]string
+	offset, first := 0, 0 // first is where the block below the last key begins, or 0
 	for line := range strings.Lines(text) {
-		o.add(line, 0)
-		if len(o.open) > 1 && slices.Contains(keys, strings.TrimSuffix(o.open[0].lead, ":")) {
-			anchors, line = append(anchors, anchorName.FindAllStringSubmatch(line, -1)...), "\n"
+		o.add(line, offset)
+		offset += len(line)
+		if len(o.open) < 2 || o.open[1].lead == "" || !slices.Contains(keys, strings.TrimSuffix(o.open[0].lead, ":")) {
+			first = 0
+		} else if first = cmp.Or(first, o.open[1].begin); first == o.open[1].begin {
+			line = "\n"
+		} else {
+			return text
 		}
 		rest.WriteString(line)
 	}
-	aliased := findAliased(rest.String())
-	if slices.ContainsFunc(anchors, func(match []string) bool { return aliased[match[1]] }) {
-		return text
-	}
 	return rest.String()
 }
-
-// anchorName matches what may be an anchor, and its name.
-var anchorName = regexp.MustCompile(`&([^\s,\]}]+)`)
 
 // aliasName matches what may be an alias, and its name.
 var aliasName = regexp.MustCompile(`\*([^\s,\]}]+)`)

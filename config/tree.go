@@ -69,7 +69,14 @@ func treeOf(file string, text []byte, ps *Problems, unwanted ...string) *node {
 		ps.errorf(Position{File: file}, "%v", err)
 		return nil
 	}
-	return treeInPieces(file, blankValues(unifyConfig(text), unwanted), pieceSize, ps)
+	whole := unifyConfig(text)
+	if len(unwanted) > 0 {
+		var found Problems // as when an alias needs an anchor among those values
+		if tree := treeInPieces(file, blankValues(whole, unwanted), pieceSize, &found); len(found) == 0 {
+			return tree
+		}
+	}
+	return treeInPieces(file, whole, pieceSize, ps)
 }
 
 func treeInPieces(file, text string, size int, ps *Problems) (tree *node) {
