@@ -79,9 +79,11 @@ func IsUTF16(content []byte) bool {
 var (
 	// wideLetters matches ASCII that is still in UTF-16 or UTF-32.
 	wideLetters = regexp.MustCompile(`([\t\n\r -~]\x00{1,3}){4}`)
-	// narrowLine matches a line of ASCII in bytes that have no zero before their end: one that ends in CRLF, one that ends
-	// the file, or one with a domain. It asks for that much since Chinese and Japanese in UTF-16 have the bytes of ASCII too.
-	narrowLine = regexp.MustCompile(`[ -~]{2}\r\n|[^\n]{2}\n+$|^[\t\n\r -~]{3,}[.@:][ -~]{2,}$|^[\t\n -~]{3,}\w\.\w[\t -~]+\n`)
+	// narrowLine matches a line of ASCII in bytes that have no zero before their end. It asks for this much since
+	// Chinese and Japanese in UTF-16 have the bytes of ASCII too.
+	narrowLine = regexp.MustCompile(`[ -~]{2}\r\n` + // it ends in CRLF
+		`|^.?[^\x{FFFD}]*([a-z]{3}|[ -~]{12})[^\x{FFFD}]*\n$` + // it is UTF-8 with a word, and ends the file
+		`|^[\t\n\r -~]*(\w\.[a-z]{2}|[a-z]{2}: )[\t -~]*(\n|$)`) // it has a domain or a key
 )
 
 // CheckEncoding returns ErrUnsupported for text that Transcode would misread, and nil for other text and binary data.

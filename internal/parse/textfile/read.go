@@ -33,9 +33,13 @@ func Read(name string, limit int) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	content, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
+	tooLarge := &fs.PathError{Op: "read", Path: name, Err: TooLarge(limit)}
+	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > int64(limit) {
+		return nil, tooLarge
+	}
+	content, err := io.ReadAll(io.LimitReader(f, int64(limit)+1)) // a pipe or a device has no size
 	if len(content) > limit {
-		return nil, &fs.PathError{Op: "read", Path: name, Err: TooLarge(limit)}
+		return nil, tooLarge
 	}
 	return content, err
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -73,7 +74,7 @@ func TestAppendedToUTF16(t *testing.T) {
 
 // In UTF-16, these names have the bytes of ASCII letters, dots and line ends.
 func TestOtherScriptsInUTF16(t *testing.T) {
-	for _, name := range []string{"村上", "山田さん", "中央上海", "李昊", "上不上不", "ਸਿਮਰਨ", "ഊർമിള", "Њ"} {
+	for _, name := range []string{"村上", "以上", "で圧縮しない", "山田さん", "中央上海", "李昊", "上不上不", "ਸਿਮਰਨ", "ഊർമിള", "Њ"} {
 		for _, text := range []string{name + ";a@y.test\n", "a@y.test;" + name + "\n"} {
 			for _, e := range []encoding.Encoding{utf16LE, utf16BE} {
 				if got, err := Decode([]byte(encode(e, byteOrderMark+text))); got != text || err != nil {
@@ -81,9 +82,26 @@ func TestOtherScriptsInUTF16(t *testing.T) {
 				}
 			}
 		}
-		if _, err := Decode([]byte(encode(utf16LE, byteOrderMark+"a@y.test;"+name))); err != nil {
-			t.Errorf("%s without a line end: %v", name, err)
+		for _, e := range []encoding.Encoding{utf16LE, utf16BE} {
+			if _, err := Decode([]byte(encode(e, byteOrderMark+"a@y.test\r\n"+name))); err != nil {
+				t.Errorf("%s in %v, without a line end: %v", name, e, err)
+			}
 		}
+	}
+}
+
+func TestLargeFileIsNotRead(t *testing.T) {
+	const limit = 64 << 20
+	file := filepath.Join(t.TempDir(), "large")
+	if err := errors.Join(os.WriteFile(file, nil, 0o600), os.Truncate(file, limit+1)); err != nil {
+		t.Fatal(err)
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := Read(file, limit)
+	runtime.ReadMemStats(&after)
+	if took := after.TotalAlloc - before.TotalAlloc; !errors.Is(err, TooLarge(limit)) || took > limit/2 {
+		t.Errorf("%v, after %d octets of memory", err, took)
 	}
 }
 
