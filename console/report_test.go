@@ -33,7 +33,7 @@ func asFromPage(r *Report) {
 	}
 	r.Gentle = true
 	if r.By == "" {
-		r.Staff = "proxy console"
+		r.Staff = web.LinkAuthor
 	}
 }
 

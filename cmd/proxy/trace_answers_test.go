@@ -19,8 +19,6 @@ func TestCommandsPrintTheAnswerToASearch(t *testing.T) {
 		{contains, asked, rows + `,"copies":{"comparable":true},"next":"5_0_"`, exitDone, "add --next 5_0_", "Nothing"},
 		{contains, asked, `"copies":{"comparable":true},"read":"Searched."`, exitFailed, "Searched.\nNothing was found.", "--contains"},
 		{contains, asked, `"copies":{},"read":"It cannot be searched."`, exitFailed, "cannot be searched", "Nothing"},
-		// 0.8.0 lists all mail.
-		{contains, asked, rows, exitFailed, "older than this command", "A.1"},
 		{contains + " b.test", "", rows, exitFailed, "takes no other text", "A.1"},
 		{"trace y.test", "limit=100&q=y.test", rows, exitDone, "-> ann@y.test, bob@y.test (rejected)\n", "(delivered)"},
 		{"trace A.1", "limit=100&q=A.1", `"read":"Searched for mail with the number A.1."`, exitFailed, "with the id A.1", "number"},

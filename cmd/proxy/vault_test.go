@@ -137,7 +137,7 @@ func TestVaultCareAndEraseCommands(t *testing.T) {
 			http.Error(w, `{"error": "Mail is waiting."}`, http.StatusConflict)
 			return
 		}
-		io.WriteString(w, `{"held": 1, "copies": 2, "remains": "The history stays."}`)
+		io.WriteString(w, `{"removed": "Removed 1 message and 2 copies.", "remains": "The history stays."}`)
 	})
 	mux.HandleFunc("POST "+consoleAPI+"/vault/{mailbox}/pass", func(w http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); r.FormValue("holder") == "former" && string(body) == `{"to":"bea@y.test"}` {
@@ -159,7 +159,7 @@ func TestVaultCareAndEraseCommands(t *testing.T) {
 	wantCommand(t, "vault care --json"+admin, exitFailed, `"entries": 7`, "not brought up to date: eu")
 	cares <- `{"damaged": 1}`
 	wantCommand(t, "vault care"+admin, exitFailed, "damaged  1", "damaged in all stores")
-	wantCommand(t, "vault erase a/b@y.test"+admin, exitDone, "Quarantined messages: 1. Copies: 2.\nThe history stays.", "")
+	wantCommand(t, "vault erase a/b@y.test"+admin, exitDone, "Removed 1 message and 2 copies.\nThe history stays.", "")
 	wantCommand(t, "vault erase ann@y.test"+admin, exitFailed, "", "Mail is waiting.")
 	wantCommand(t, "vault pass ann@y.test --holder former --to bea@y.test"+admin, exitDone, "Quarantined messages: 1. Copies: 2. Waiting: 3.", "")
 	wantCommand(t, "vault delete copy_1 --rcpt ann@y.test"+admin, exitDone, "Deleted.", "")
@@ -239,15 +239,14 @@ func TestSignOutWithoutAStoreSaysHowLongItLasts(t *testing.T) {
 	}
 }
 
-// A running 0.9.0 refuses a request with the field.
-func TestReleaseCommandMentionsAVirusOnlyWithItsFlag(t *testing.T) {
+func TestReleaseCommandAcceptsAVirusOnlyWithItsFlag(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		request, _ := io.ReadAll(r.Body)
 		fmt.Fprintf(w, `{"held": [{"id": "one", "rcpt": "ann@y.test"}], "reply": %q}`, request)
 	}))
 	defer server.Close()
 	release := "quarantine release one --admin " + server.Listener.Addr().String()
-	wantCommand(t, release, exitDone, `"block":false}`, "")
+	wantCommand(t, release, exitDone, `"despite_virus":false}`, "")
 	wantCommand(t, release+" --despite-virus", exitDone, `"despite_virus":true}`, "")
 }
 

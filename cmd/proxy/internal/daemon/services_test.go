@@ -24,7 +24,7 @@ func TestServicesAreDrivenByTheTable(t *testing.T) {
 			ready:    func() error { return nil },
 			start:    func(context.Context) { note("start") },
 			stop:     func() { note("stop") },
-			problems: func() []problem.Problem { return []problem.Problem{{What: "problem of " + name}} },
+			problems: func() []problem.Problem { return []problem.Problem{{Subject: name, What: "problem of " + name}} },
 			gauges:   func(w io.Writer) { fmt.Fprintln(w, "gauge_of_"+name) },
 			memory:   func(site.Config) int64 { return 1 << 40 },
 		}}
