@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 )
@@ -35,14 +34,9 @@ func TestTopLevelIsReadBesideLongKeys(t *testing.T) {
 	}
 }
 
-func TestTopLevelParsesNoTenant(t *testing.T) {
-	const tenants = 2000
-	var text strings.Builder
-	text.WriteString("tenants:\n")
-	for i := range tenants {
-		fmt.Fprintf(&text, "  - {name: t%d, domains: [t%[1]d.test], admins: [it@t%[1]d.test]}\n", i)
-	}
-	if n := testing.AllocsPerRun(1, func() { loadTopLevel(text.String()) }); n > 5*tenants {
-		t.Errorf("%.0f allocations for %d tenants", n, tenants)
+func TestLongKeysAreNotParsed(t *testing.T) {
+	const text = "tenants:\n  - name: a\n    domains:\n      - a.test\n\n  # b\n  - {name: b}\nlog:\n  level: warn\naliases:\n  a@a.test: b@a.test\n"
+	if got, want := blankValues(text, longKeys), "tenants:\n\n\n\n\n\n\nlog:\n  level: warn\naliases:\n\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

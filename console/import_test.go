@@ -245,7 +245,7 @@ func TestJSONAsProgramsSendIt(t *testing.T) {
 
 func TestRefusedFileOfAliasesNamesTheCause(t *testing.T) {
 	it := newWorld(t).as("user", schoolAdmin)
-	for file, cause := range map[string]string{"a\x00:\x00 \x00a\x00n\x00n\x00": "UTF-16 without a byte order mark", "PK\x03\x04": "not text"} {
+	for file, cause := range map[string]string{"a\x00:\x00 \x00a\x00n\x00n\x00": "encoding that is not supported", "PK\x03\x04": "not text"} {
 		it.importText("/settings/tenant:school", map[string]string{"file": file}).want(400, cause)
 		r := it.do("POST", web.APIPath+"/settings/tenant:school/aliases", "text/plain", file)
 		if answer := text(r); r.Code != http.StatusBadRequest || !strings.Contains(answer, cause) {

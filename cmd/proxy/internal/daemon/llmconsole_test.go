@@ -155,7 +155,7 @@ func TestAdminTurnsTheModelOff(t *testing.T) {
 	s.admin().want(400, "PATCH "+page+` {"llm": "on"}`)
 	s.wantAsked(true, annAtSchool)
 
-	s.admin().see("POST "+page+" setting=llm&llm=off", "<b>Off.</b>", "Nothing is sent", turnOn, "!"+turnOff)
+	s.admin().openForm(page)("llm=off", "<b>Off.</b>", "Nothing is sent", turnOn, "!"+turnOff)
 	s.admin().wantField(page, "llm", `{"model":"tiny","send":"text","on":false,"turned_off":true,"off_by_operator":false,"on_for":[],"off_for":[]}`)
 	s.admin().see("GET /changes", "Language model turned off")
 	s.wantAsked(false, annAtSchool)
@@ -168,7 +168,7 @@ func TestAdminTurnsTheModelOff(t *testing.T) {
 
 	s.edit("name: school", "name: academy")
 	s.wantAsked(false, annAtSchool)
-	s.admin().see("POST /settings/tenant:academy setting=llm&do=reset", "<b>On.</b>")
+	s.admin().openForm("/settings/tenant:academy")("llm=", "<b>On.</b>")
 	s.wantAsked(true, annAtSchool)
 
 	s.edit("may: {admins: [settings]}", "may: {admins: [rules]}")
@@ -185,7 +185,8 @@ func TestSettingsTellWhereTheModelIsOn(t *testing.T) {
 	)
 	s := startModelSite(t, off)
 	s.admin().see("GET "+page, "<b>Off.</b> The operator has turned it off", `!name="llm"`)
-	s.admin().see("POST "+page+" setting=llm&llm=off", "whatever you choose", "!>On<")
+	s.admin().want(200, "PATCH "+page+` {"llm": "off"}`)
+	s.admin().see("GET "+page, "whatever you choose", "!>On<")
 	s.admin().want(200, "PATCH "+page+` {"llm": null}`)
 	s.wantAsked(false, annAtSchool)
 
