@@ -115,7 +115,8 @@ func TestPackagesKeepTheConfiguration(t *testing.T) {
 			t.Parallel()
 			_, err := exec.LookPath(c.tool)
 			needPeer(t, err)
-			earlier, present := c.install+" "+earlierPackage(t, c.format), c.install+" "+smallPackage(t, c.format, "0.10.0")
+			earlier, present := c.install+" "+earlierPackage(t, c.format), c.install+" "+smallPackage(t, c.format, "0.13.0")
+			previous := c.install + " " + smallPackage(t, c.format, "0.12.0")
 			const edit = "echo '# ours' >> sluice.yaml; chown 1:2 sluice.yaml; chmod 640 sluice.yaml"
 			for name, site := range map[string]struct {
 				first, change string
@@ -123,9 +124,9 @@ func TestPackagesKeepTheConfiguration(t *testing.T) {
 			}{
 				"untouched": {earlier, ":", []string{present}},
 				"deleted":   {earlier, "rm sluice.yaml", []string{present}},
-				"edited":    {earlier, edit, []string{present, earlier}},
-				"a link":    {earlier, "echo '# ours' > ours; ln -sf ours sluice.yaml", []string{present, earlier}},
-				"new":       {present, "grep -q ^hostname: sluice.yaml; " + edit, []string{earlier, present, c.remove + " sluice", present}},
+				"edited":    {earlier, edit, []string{present, previous}},
+				"a link":    {earlier, "echo '# ours' > ours; ln -sf ours sluice.yaml", []string{present, previous}},
+				"new":       {present, "grep -q ^hostname: sluice.yaml; " + edit, []string{previous, present, c.remove + " sluice", present}},
 			} {
 				root := makeRoot(t)
 				run := func(args string) { runShell(t, root, "set -f; "+c.tool+` --root="$PWD" `+args) }
@@ -165,7 +166,7 @@ func earlierPackage(t *testing.T, format string) string {
 func makeRoot(t *testing.T) string {
 	t.Helper()
 	root := t.TempDir()
-	for _, program := range []string{"/bin/sh", "/bin/mv", "/bin/rm", "/usr/bin/install"} {
+	for _, program := range []string{"/bin/sh", "/bin/mv", "/bin/rm", "/bin/sed", "/usr/bin/install", "/usr/bin/sort"} {
 		copyProgram(t, root, program)
 	}
 	for _, folder := range []string{"/run/systemd/system", "/var/lib/dpkg/info", "/var/lib/dpkg/updates"} {
