@@ -118,6 +118,9 @@ func TestFormsOfValues(t *testing.T) {
 		},
 	} {
 		got := lineOf(t, format, config.Privacy{Level: "full"}, rec)
+		if format == "json" { // Go 1.27 no longer escapes this character, which is the same JSON
+			got = strings.ReplaceAll(got, "\ufffd", `\ufffd`)
+		}
 		for _, want := range wanted {
 			if !strings.Contains(got, want) {
 				t.Errorf("no %s in\n%s", want, got)
