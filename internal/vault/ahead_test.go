@@ -170,6 +170,7 @@ func TestExportReadsPiecesAhead(t *testing.T) {
 		_, err := w.exportByCards(w.ctx, writerFunc(func(p []byte) (int, error) {
 			if mbox.Len() == 0 {
 				time.Sleep(time.Second)
+				synctest.Wait() // a sleep alone does not order the gauge's counts before this goroutine
 				w.want("most pieces that are verified at a time, with the other's first", g.most, objectsAtOnce+1)
 				g.most = 0
 			}
