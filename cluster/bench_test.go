@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // BenchmarkNewPod measures how long a new pod takes to become ready if the others know a million

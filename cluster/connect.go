@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/cluster/pace"
+	"sluice/internal/pace"
 )
 
 const (

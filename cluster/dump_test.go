@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/cluster/decay"
+	"sluice/cluster/decay"
 )
 
 func dumpOf(p *Peer, except ...byte) (all []byte) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // TestEnginesWithRedis runs the test of TestEngines with the other kind of storage.

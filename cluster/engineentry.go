@@ -13,8 +13,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"sluice/internal/cluster/decay"
-	"sluice/internal/cluster/journal"
+	"sluice/cluster/decay"
+	"sluice/cluster/journal"
 )
 
 // Redis has the same five kinds of entries as the tables. An entry's age is computed from its

@@ -7,8 +7,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"sluice/internal/cluster/journal"
-	"sluice/internal/cluster/numbering"
+	"sluice/cluster/journal"
+	"sluice/cluster/numbering"
 )
 
 // Each partition lists the latest changes of the registers of reports, so that a pod need not read them all after each.

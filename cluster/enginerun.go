@@ -10,7 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"sluice/internal/cluster/pace"
+	"sluice/internal/pace"
 )
 
 const (

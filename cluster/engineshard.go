@@ -8,7 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"sluice/internal/cluster/pace"
+	"sluice/internal/pace"
 )
 
 // A Redis Cluster spreads keys over 16384 slots, and a command may name only keys of one slot. Most

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"sluice/internal/cluster/hostaddr"
+	"sluice/internal/hostaddr"
 )
 
 // A pod has to tell the others one address of its own. memberlist would take any private one from the

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sluice/internal/cluster/decay"
+	"sluice/cluster/decay"
 )
 
 // now is the time of all merges below. Entries are up to 50 days old.

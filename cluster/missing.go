@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/cluster/pace"
+	"sluice/internal/pace"
 )
 
 // An expectedPod is an address at which there should be a member.

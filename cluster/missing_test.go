@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/cluster/pace"
-	"sluice/internal/testkit/smtptest"
+	"sluice/internal/pace"
+	"sluice/test/smtptest"
 )
 
 func TestOnlyARolloutExplainsAMissingPod(t *testing.T) {

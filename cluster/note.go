@@ -1,6 +1,6 @@
 package cluster
 
-import "sluice/internal/cluster/numbering"
+import "sluice/cluster/numbering"
 
 // Notes are the registers in which package stream keeps what a message's next attempt needs. Most are
 // deleted within minutes, but would live for a day. So a deleted note does not stay among the registers,

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/cluster/numbering"
-	"sluice/internal/testkit/smtptest"
+	"sluice/cluster/numbering"
+	"sluice/test/smtptest"
 )
 
 // smallMemory leaves room for some 900 registers and 2,300 deleted notes.

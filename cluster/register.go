@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/cluster/numbering"
+	"sluice/cluster/numbering"
 )
 
 const (

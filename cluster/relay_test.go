@@ -5,7 +5,7 @@ import (
 	"context"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 const echoCall = 1

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
-	"sluice/store/seal"
+	"sluice/cluster/seal"
 )
 
 // A packet is what one pod publishes to another, or to all. In Redis it is one octet with

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"sluice/internal/cluster/journal"
-	"sluice/internal/cluster/numbering"
-	"sluice/internal/testkit/released"
+	"sluice/cluster/journal"
+	"sluice/cluster/numbering"
+	"sluice/test/released"
 )
 
 func TestReleasedFramesOpen(t *testing.T) {

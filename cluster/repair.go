@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/cluster/pace"
+	"sluice/internal/pace"
 )
 
 // A pod that has missed changes fetches a snapshot: all entries of another pod's tables, one frame

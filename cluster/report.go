@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/cluster/journal"
-	"sluice/internal/cluster/numbering"
+	"sluice/cluster/journal"
+	"sluice/cluster/numbering"
 )
 
 // The registers of reports have a table of their own. People are told that a report counts, so all pods must have room

@@ -11,8 +11,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"sluice/internal/cluster/journal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/cluster/journal"
+	"sluice/test/smtptest"
 )
 
 func TestReadingChangesFromRedis(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/cluster/journal"
-	"sluice/internal/cluster/numbering"
-	"sluice/internal/testkit/smtptest"
+	"sluice/cluster/journal"
+	"sluice/cluster/numbering"
+	"sluice/test/smtptest"
 )
 
 const reportKind = numbering.VoteRegister

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"sluice/internal/cluster/decay"
+	"sluice/cluster/decay"
 )
 
 const (

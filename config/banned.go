@@ -1,8 +1,8 @@
 package config
 
 import (
-	"sluice/internal/parse/banlist"
-	"sluice/internal/parse/pastedlink"
+	"sluice/filter/links/pastedlink"
+	"sluice/policy/banlist"
 )
 
 // A bannedSection has the words and links that one level bans.

@@ -6,8 +6,8 @@ import (
 	"os"
 	"strings"
 
-	"sluice/internal/ui/brand"
-	"sluice/internal/ui/language"
+	"sluice/config/brand"
+	"sluice/internal/language"
 )
 
 // Brand is how the service looks to mailbox users and refused senders.

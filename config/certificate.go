@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/parse/pemfile"
+	"sluice/internal/pemfile"
 	"sluice/policy"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
+	"sluice/policy/mailaddr"
 )
 
 // Tags in config.go check single values. The checks here compare several settings.

@@ -293,9 +293,9 @@ func TestSettingsInPages(t *testing.T) {
 // FuzzConfig: reading a configuration never panics, and a refused one has a
 // problem that says why.
 func FuzzConfig(f *testing.F) {
-	files, _ := fs.Glob(os.DirFS("../cmd/proxy/internal/assemble/testdata/config"), "*.yaml")
+	files, _ := fs.Glob(os.DirFS("../daemon/assemble/testdata/config"), "*.yaml")
 	for _, name := range files {
-		text, err := os.ReadFile("../cmd/proxy/internal/assemble/testdata/config/" + name)
+		text, err := os.ReadFile("../daemon/assemble/testdata/config/" + name)
 		if err != nil {
 			f.Fatal(err)
 		}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"sluice/internal/problem/ineffective"
+	"sluice/config/ineffective"
 )
 
 // A decoder sets the fields of a Config, one source after the other, and remembers where each was

@@ -11,7 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"sluice/internal/parse/textfile"
+	"sluice/internal/textfile"
 	"sluice/policy"
 )
 

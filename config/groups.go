@@ -1,7 +1,7 @@
 package config
 
 import (
-	"sluice/internal/parse/textfile"
+	"sluice/internal/textfile"
 	"sluice/policy"
 )
 

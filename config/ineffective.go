@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/problem/ineffective"
-	"sluice/internal/tenant/group"
+	"sluice/config/ineffective"
 	"sluice/policy"
+	"sluice/policy/group"
 )
 
 // Review returns what lists the settings that are not in force under a policy: l.Policy, or one with people's changes.

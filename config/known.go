@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/mail/dnsname"
+	"sluice/mail/dnsname"
 )
 
 // known has what the checks look up for each of many tenants and routes.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"sluice/internal/parse/addrlist"
-	"sluice/internal/parse/textfile"
+	"sluice/internal/textfile"
 	"sluice/policy"
+	"sluice/policy/addrlist"
 )
 
 const (

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/parse/addrlist"
-	"sluice/internal/parse/textfile"
-	"sluice/internal/problem/ineffective"
+	"sluice/config/ineffective"
+	"sluice/internal/textfile"
 	"sluice/policy"
+	"sluice/policy/addrlist"
 )
 
 // listFile begins an entry that names a file with more entries.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/parse/pemfile"
+	"sluice/internal/pemfile"
 	"sluice/policy"
 )
 

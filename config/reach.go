@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/mail/dnsname"
-	"sluice/internal/problem/ineffective"
+	"sluice/config/ineffective"
+	"sluice/mail/dnsname"
 	"sluice/policy"
 )
 

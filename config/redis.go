@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"sluice/internal/parse/pemfile"
+	"sluice/internal/pemfile"
 )
 
 func (l *File) checkRedisTLS() {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/parse/textfile"
-	"sluice/internal/problem/ineffective"
+	"sluice/config/ineffective"
+	"sluice/internal/textfile"
 	"sluice/policy"
 )
 

@@ -20,7 +20,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"sluice/internal/parse/secrets"
+	"sluice/internal/secrets"
 	"sluice/policy"
 )
 

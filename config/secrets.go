@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/parse/secrets"
+	"sluice/internal/secrets"
 )
 
 // Checks quote the values that they refuse, and so do the libraries below them. None has to know which value is a

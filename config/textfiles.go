@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"sluice/internal/parse/textfile"
+	"sluice/internal/textfile"
 )
 
 // unifyConfig returns a configuration file as UTF-8 without marks. Line ends are changed only where the YAML

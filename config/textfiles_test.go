@@ -18,8 +18,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/encoding/unicode/utf32"
 
-	"sluice/internal/parse/pemfile"
-	"sluice/internal/parse/textfile"
+	"sluice/internal/pemfile"
+	"sluice/internal/textfile"
 	"sluice/policy"
 )
 

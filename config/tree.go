@@ -9,7 +9,7 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
-	"sluice/internal/parse/textfile"
+	"sluice/internal/textfile"
 )
 
 // A node is a value as it was written, in the file or elsewhere.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/settings"
+	"sluice/config/settings"
 )
 
 func TestSignInLinkIsRecorded(t *testing.T) {

@@ -11,14 +11,13 @@ import (
 
 	gomail "github.com/emersion/go-message/mail"
 
+	"sluice/config/settings"
 	"sluice/console/internal/mail"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
-	"sluice/internal/vault"
 	"sluice/policy"
+	"sluice/policy/catalog"
 	"sluice/quarantine"
-	"sluice/settings"
+	"sluice/quarantine/vault"
+	"sluice/test/smtptest"
 	"sluice/tracking"
 )
 
@@ -95,7 +94,7 @@ func wantOneAccount(t *testing.T, where, rule string, byRule bool) {
 	token := w.link("Your reward")
 	token = token[strings.LastIndexByte(token, '/')+1:]
 	for _, part := range w.lastDigest() {
-		if wantTexts(t, html.UnescapeString(part), []string{reason, backend.Review.Path(token)}, "Deliver"); delivering.MatchString(part) {
+		if wantTexts(t, html.UnescapeString(part), []string{reason, quarantine.Review.Path(token)}, "Deliver"); delivering.MatchString(part) {
 			t.Errorf("a link delivers or allows:\n%s", part)
 		}
 	}
@@ -104,7 +103,7 @@ func wantOneAccount(t *testing.T, where, rule string, byRule bool) {
 		path string
 	}{
 		{staff, "/quarantine/" + id + "?rcpt=" + ann}, {staff, "/quarantine?open=" + id + "+" + ann}, {staff, "/mail?open=" + past.ID},
-		{user, "/quarantine/" + id}, {user, "/quarantine"}, {w.stranger(), backend.Review.Path(token)}, {w.stranger(), backend.Deliver.Path(token)},
+		{user, "/quarantine/" + id}, {user, "/quarantine"}, {w.stranger(), quarantine.Review.Path(token)}, {w.stranger(), quarantine.Deliver.Path(token)},
 	} {
 		page := text(p.get(p.path))
 		wantTexts(t, page, []string{why, "This may be phishing."})
@@ -122,16 +121,16 @@ func TestPhishingTakesASecondTap(t *testing.T) {
 	w.lure(quarantine.InVault, "headers.from_brand", false)
 	phone, token := w.stranger(), strings.TrimPrefix(w.link("Your reward"), "/q/block/")
 	phone.press(w.link("Photos from the autumn concert"))
-	for _, action := range []backend.LinkAction{backend.Review, backend.Deliver, backend.AllowAndDeliver, backend.Allow} { // an earlier version sends these
+	for _, action := range []quarantine.LinkAction{quarantine.Review, quarantine.Deliver, quarantine.AllowAndDeliver, quarantine.Allow} { // an earlier version sends these
 		wantTexts(t, text(phone.get(action.Path(token))), []string{"<h1>This may be phishing", `class="go">Block this sender`, "Deliver anyway"}, "data-press")
 	}
-	if phone.press(backend.Review.Path(token)); len(w.got) > 0 {
+	if phone.press(quarantine.Review.Path(token)); len(w.got) > 0 {
 		t.Error("the link to the page delivers")
 	}
-	blocked := phone.tap(backend.Block.Path(token))
+	blocked := phone.tap(quarantine.Block.Path(token))
 	wantTexts(t, blocked, []string{"Its sender is blocked"})
-	wantTexts(t, text(phone.undo(backend.Block.Path(token), blocked)), []string{"<button>Deliver anyway"})
-	if phone.press(backend.Deliver.Path(token)); len(w.got) != 1 {
+	wantTexts(t, text(phone.undo(quarantine.Block.Path(token), blocked)), []string{"<button>Deliver anyway"})
+	if phone.press(quarantine.Deliver.Path(token)); len(w.got) != 1 {
 		t.Error("it cannot be had")
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/filter/catalog"
-	"sluice/internal/ui/backend"
+	"sluice/console/backend"
 	"sluice/policy"
+	"sluice/policy/catalog"
 )
 
 type siteWithoutQuarantine struct{ *fakeSite }

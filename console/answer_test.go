@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/config/tenant/ruleset"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
 	"sluice/tracking"
 )

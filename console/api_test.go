@@ -11,8 +11,8 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/settings"
 )
 
 // compileDescription returns a function that checks some JSON against the schema at a place in openapi.json.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/backend"
 	"sluice/console/internal/web"
+	"sluice/filter/reports/reported"
 	"sluice/fingerprint"
-	"sluice/internal/filter/reported"
-	"sluice/internal/ui/backend"
 	"sluice/tracking"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/parse/banlist"
+	"sluice/policy/banlist"
 )
 
 const hostilePhrase = `=1+1 <img src=x onerror="a()"> {1} Saved.`

@@ -13,13 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/remedy"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/test/smtptest"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 // A blockingSite is a judgingSite with two tenants, a second domain, a group, aliases, and entries made by command.

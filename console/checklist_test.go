@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/backend"
 	"sluice/console/internal/status"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
 

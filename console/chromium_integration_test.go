@@ -18,10 +18,10 @@ import (
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/language"
-	"sluice/settings"
+	"sluice/config/settings"
+	"sluice/internal/language"
+	"sluice/quarantine"
+	"sluice/test/smtptest"
 )
 
 // serve serves w by plain HTTP, at a name that the browser does not take for this machine's:
@@ -230,7 +230,7 @@ func TestOneTapInChromium(t *testing.T) {
 	}
 	smtptest.Await(t, smtptest.Patience, "second release", func() bool { return len(w.book.Of("ann@school.test", settings.Release)) == 2 })
 
-	block := url + linkTo(backend.Block, w.link("LAST CHANCE"))
+	block := url + linkTo(quarantine.Block, w.link("LAST CHANCE"))
 	await := func(heading string) {
 		t.Helper()
 		smtptest.Await(t, smtptest.Patience, heading, func() bool {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/tenant/provision"
+	"sluice/config/tenant/provision"
 )
 
 // readWarnings sends a request that must succeed, and returns its warnings, one on each line.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"sluice/filter/reports/origin"
 	"sluice/fingerprint"
-	"sluice/internal/filter/origin"
 )
 
 // A sender that has missed its 250 comes again. The mailbox has the message under the first id.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/tenant/provision"
+	"sluice/config/tenant/provision"
 )
 
 type jsonObject = map[string]any

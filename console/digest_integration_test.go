@@ -16,9 +16,9 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/vault"
 	"sluice/quarantine"
+	"sluice/quarantine/vault"
+	"sluice/test/smtptest"
 )
 
 // A speakingSite writes digests in a language.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/heldmail"
-	"sluice/internal/vault"
-	"sluice/settings"
+	"sluice/quarantine/vault"
 )
 
 func TestErasureTakesATurn(t *testing.T) {

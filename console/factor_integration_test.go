@@ -20,10 +20,10 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/testkit/storetest"
-	"sluice/settings"
-	"sluice/store"
+	"sluice/cluster/store"
+	"sluice/config/settings"
+	"sluice/test/smtptest"
+	"sluice/test/storetest"
 )
 
 // startFactorPod returns a console that requires a second factor, and shares only a store with the others.

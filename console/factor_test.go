@@ -11,14 +11,14 @@ import (
 
 	"github.com/pquerna/otp/totp"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/factor"
+	"sluice/console/backend"
 	"sluice/console/internal/signin"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/factor"
-	"sluice/internal/tenant/oidc"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
+	"sluice/console/oidc"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/test/smtptest"
 )
 
 const schoolAdmin, schoolHelp, schoolOps = "it@school.test", "help@school.test", "boss@top.test"

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

@@ -15,16 +15,16 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/factor"
+	"sluice/config/tenant/ruleset"
+	"sluice/console/backend"
 	settingspages "sluice/console/internal/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/banlist"
-	"sluice/internal/tenant/factor"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/tenant/ruleset"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/banlist"
+	"sluice/policy/routing"
+	"sluice/test/smtptest"
 )
 
 // visitors have one letter each. All changes below are about the school, or about everybody.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/problem"
-	"sluice/internal/stats"
+	"sluice/policy/problem"
+	"sluice/tracking/stats"
 )
 
 func TestOutageIsMarked(t *testing.T) {

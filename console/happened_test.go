@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/vault"
+	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/quarantine"
-	"sluice/stream/wire"
+	"sluice/quarantine/vault"
 )
 
 func TestOwnMailHasNoSender(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/mail/sessionid"
-	"sluice/internal/vault"
+	"sluice/mail/sessionid"
 	"sluice/policy"
+	"sluice/quarantine/vault"
 )
 
 // numberAt returns the id of a transaction whose session began some time before noon.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/vault"
+	"sluice/quarantine/vault"
 )
 
 func TestSearchOfHeldMail(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"sluice/console/internal/imports"
 	"sluice/console/internal/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // A shown is a page that answers an import: its status, its words, and the fields of its last form with a preview.

@@ -13,14 +13,14 @@ import (
 	"github.com/emersion/go-message/mail"
 	"golang.org/x/net/html"
 
+	"sluice/config/brand"
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/brand"
-	"sluice/internal/ui/language"
-	"sluice/internal/vault"
+	"sluice/internal/language"
+	"sluice/mail/wire"
 	"sluice/quarantine"
-	"sluice/settings"
-	"sluice/stream/wire"
+	"sluice/quarantine/vault"
 )
 
 // notEnglish are the Latin words that Japanese pages have: names and subjects of the test's mail, and of products.

@@ -11,7 +11,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"sluice/console/internal/web"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // TestUploadInChromium: a browser sends the fields before the files, and refuses what is too large by itself.

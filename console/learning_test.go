@@ -13,11 +13,11 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/learning"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/lesson"
-	"sluice/settings"
+	"sluice/console/lesson"
+	"sluice/filter/learning"
 )
 
 // A fakeLesson notes what it is given. Only one is open at a time.

@@ -5,8 +5,8 @@ package console
 import (
 	"testing"
 
-	"sluice/internal/parse/banlist"
-	"sluice/internal/ui/backend"
+	"sluice/console/backend"
+	"sluice/policy/banlist"
 )
 
 func TestLongListsInChromium(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/parse/banlist"
-	"sluice/internal/ui/backend"
-	"sluice/settings"
+	"sluice/config/settings"
+	"sluice/console/backend"
+	"sluice/policy/banlist"
 )
 
 // blockMany blocks s00000@x.test and so on for an owner. The last is the newest.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/emersion/go-message/mail"
 
+	"sluice/cluster/seal"
+	"sluice/config/settings"
 	"sluice/console/internal/signin"
 	"sluice/console/internal/web"
-	"sluice/settings"
-	"sluice/store/seal"
 )
 
 // mailed returns the sign-in link that came to an address, or "".

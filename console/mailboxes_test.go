@@ -11,11 +11,11 @@ import (
 
 	"github.com/smallstep/pkcs7"
 
+	"sluice/config/tenant/directory"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/directory"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // The school has a directory that works.

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/problem"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/manual"
+	"sluice/internal/manual"
+	"sluice/policy/problem"
+	"sluice/test/smtptest"
 )
 
 // manualFiles are those of the source tree that the program embeds.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/backend"
 	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
-	"sluice/internal/mail/sessionid"
-	"sluice/internal/ui/backend"
+	"sluice/mail/sessionid"
 	"sluice/tracking"
 )
 

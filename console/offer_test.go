@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/net/html"
 
-	"sluice/settings"
+	"sluice/config/settings"
 )
 
 // listShown returns the buttons in a view that nothing folds, and the folds among its main actions. The filled one has a star.

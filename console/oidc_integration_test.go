@@ -20,9 +20,9 @@ import (
 	"github.com/chromedp/cdproto/security"
 	"github.com/chromedp/chromedp"
 
-	"sluice/internal/tenant/oidc"
-	"sluice/internal/tenant/oidc/oidctest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/console/oidc"
+	"sluice/test/oidctest"
+	"sluice/test/smtptest"
 )
 
 // The browser decides what the policy's form-action allows, and which cookies come back from another site.

@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/signin"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/oidc"
-	"sluice/internal/tenant/oidc/oidctest"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
-	"sluice/settings"
+	"sluice/console/oidc"
+	"sluice/test/oidctest"
+	"sluice/test/smtptest"
 )
 
 type siteWithIssuers struct {

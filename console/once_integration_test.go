@@ -19,10 +19,10 @@ import (
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
-	"sluice/internal/vault"
-	"sluice/settings"
+	"sluice/config/settings"
+	"sluice/quarantine"
+	"sluice/quarantine/vault"
+	"sluice/test/smtptest"
 )
 
 // A slowBrowser gets the answer to each form 400 ms late.
@@ -113,7 +113,7 @@ func TestDoubleClicksAndReloadsInChromium(t *testing.T) {
 		b.serve(w.world)
 		b.do(order(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: !hasScripts}))
 
-		b.do(chromedp.Navigate(w.URL + linkTo(backend.Block, w.link("LAST CHANCE"))))
+		b.do(chromedp.Navigate(w.URL + linkTo(quarantine.Block, w.link("LAST CHANCE"))))
 		b.pressTwice(".go", "Its sender is blocked")
 		if !see[bool](t, b.ctx, `document.body.innerText.includes("Undo")`) || len(w.book.Of(ann, settings.Block)) != 1 {
 			t.Errorf("after Block: %v", w.book.all())

@@ -16,11 +16,11 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
-	"sluice/internal/vault"
-	"sluice/settings"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
+	"sluice/quarantine"
+	"sluice/quarantine/vault"
 )
 
 // countForms returns the number of times that a handler of a form has run.
@@ -79,7 +79,7 @@ var everyForm = map[string]sentForm{
 	"/reports/{id}":                {ann, "/reports/anns", ""},
 	"/reports/{id}/reject":         {visitors['o'], "/reports/anns/reject", ""},
 	"/q/{link}":                    {"", "/q/LINK", ""},
-	"/q/{act}/{link}":              {"", backend.Block.Path("LINK"), ""},
+	"/q/{act}/{link}":              {"", quarantine.Block.Path("LINK"), ""},
 	"/vault/{mailbox}":             {schoolAdmin, "/vault/" + ann, "address=" + ann},
 	"/vault/{mailbox}/pass":        {schoolAdmin, "/vault/" + ann + "/pass", "to=tom@school.test"},
 }

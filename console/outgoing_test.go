@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/tracking"
 )

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"sluice/cluster/seal"
+	"sluice/cluster/store"
 	"sluice/console/internal/overview"
 	"sluice/console/internal/web"
-	"sluice/internal/stats"
-	"sluice/internal/testkit/storetest"
-	"sluice/store"
-	"sluice/store/seal"
+	"sluice/test/storetest"
+	"sluice/tracking/stats"
 )
 
 type countedSite struct {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"sluice/console/internal/overview"
-	"sluice/internal/stats"
+	"sluice/tracking/stats"
 )
 
 func TestOverviewOfAMonth(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/config/settings"
 	settingspages "sluice/console/internal/settings"
-	"sluice/internal/parse/addrlist"
-	"sluice/settings"
+	"sluice/policy/addrlist"
 )
 
 func (w *world) blocked(owner string) (all []string) {

@@ -18,8 +18,8 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/emersion/go-message/mail"
 
-	"sluice/internal/problem"
 	"sluice/policy"
+	"sluice/policy/problem"
 	"sluice/tracking"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/mail"
-	"sluice/internal/vault"
+	"sluice/quarantine/vault"
 )
 
 const withDecoy = "Content-Type: text/html\r\n\r\n<div style=\"font-size:0\">About the &lt;meeting&gt;</div><p>Claim your prize</p>"

@@ -5,8 +5,8 @@ package console
 import (
 	"testing"
 
-	"sluice/internal/tenant/provision"
-	"sluice/settings"
+	"sluice/config/settings"
+	"sluice/config/tenant/provision"
 )
 
 // A lastingRecords has records that outlast world.reset.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/vault"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/settings"
+	"sluice/config/settings"
 )
 
 func TestRefusedFormSaysWhyOnce(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"sluice/filter/reports/origin"
 	"sluice/fingerprint"
-	"sluice/internal/filter/origin"
 )
 
 func TestLinkIsNewByTheVisitorsOwnMail(t *testing.T) {

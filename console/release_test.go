@@ -8,11 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
-	"sluice/internal/vault"
-	"sluice/settings"
+	"sluice/quarantine"
+	"sluice/quarantine/vault"
 )
 
 // released reports whether somebody has released a message.
@@ -183,14 +184,14 @@ func (v *visitor) tap(link string) string {
 }
 
 func TestEachActionTakesOneTap(t *testing.T) {
-	for action, want := range map[backend.LinkAction]struct {
+	for action, want := range map[quarantine.LinkAction]struct {
 		heading                     string
 		delivered, allowed, blocked int
 	}{
-		backend.Deliver:         {"The message is delivered", 1, 0, 0},
-		backend.AllowAndDeliver: {"The message is delivered", 1, 1, 0},
-		backend.Allow:           {"Its sender is allowed", 0, 1, 0},
-		backend.Block:           {"Its sender is blocked", 0, 0, 1},
+		quarantine.Deliver:         {"The message is delivered", 1, 0, 0},
+		quarantine.AllowAndDeliver: {"The message is delivered", 1, 1, 0},
+		quarantine.Allow:           {"Its sender is allowed", 0, 1, 0},
+		quarantine.Block:           {"Its sender is blocked", 0, 0, 1},
 	} {
 		for _, first := range heldmail.LinkActions { // each makes the device known
 			w := newStocked(t)
@@ -213,13 +214,13 @@ func TestSenderOfADeliveredMessageIsListed(t *testing.T) {
 	w.put(vault.Held, ann, "Trip")
 	phone, link := w.stranger(), w.link("Trip")
 	phone.press(link)
-	wantTexts(t, phone.tap(linkTo(backend.AllowAndDeliver, link)), []string{"Its sender is allowed"}, "still held", "Deliver to my inbox")
-	blocked := phone.tap(linkTo(backend.Block, link))
+	wantTexts(t, phone.tap(linkTo(quarantine.AllowAndDeliver, link)), []string{"Its sender is allowed"}, "still held", "Deliver to my inbox")
+	blocked := phone.tap(linkTo(quarantine.Block, link))
 	wantTexts(t, blocked, []string{"Its sender is blocked"}, "no longer kept", "not be delivered")
 	if len(w.got) != 1 || len(w.book.Of(ann, settings.Allow)) != 0 || len(w.book.Of(ann, settings.Block)) != 1 {
 		t.Errorf("delivered %v, with the records %v", w.got, w.book.all())
 	}
-	wantTexts(t, text(phone.undo(linkTo(backend.Block, link), blocked)), []string{"Undone"}, "still held")
+	wantTexts(t, text(phone.undo(linkTo(quarantine.Block, link), blocked)), []string{"Undone"}, "still held")
 }
 
 // A link whose action is not possible does nothing else in its place.
@@ -235,7 +236,7 @@ func TestImpossibleActionChangesNothing(t *testing.T) {
 			t.Errorf("%.16s: %d, with the records %v", path, r.Code, w.book.all())
 		}
 	}
-	want(linkTo(backend.Allow, byRule), http.StatusConflict)
+	want(linkTo(quarantine.Allow, byRule), http.StatusConflict)
 	want(linkTo("delete", link), http.StatusNotFound)
 	w.site.tenants[slices.IndexFunc(w.site.tenants, func(t backend.Tenant) bool { return t.Name == "school" })].May = backend.May{Users: []string{"release"}}
 	for _, action := range heldmail.LinkActions[1:] {
@@ -248,7 +249,7 @@ func TestOtherMessageIsBlockedFromALink(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	phone, link := w.stranger(), w.link("Photos from the autumn concert")
-	block := linkTo(backend.Block, link)
+	block := linkTo(quarantine.Block, link)
 	wantTexts(t, text(phone.press(link)), []string{`formaction="` + block + `" aria-label="Block: win@prize-centre.test"`})
 	page := text(phone.press(block, "id", w.heldID("chance", ann)))
 	wantTexts(t, page, []string{"win@prize-centre.test is on the block list", `action="` + link + `" class="row"`})

@@ -12,14 +12,14 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/mail"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/remedy"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/catalog"
+	"sluice/test/smtptest"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 // A judgingSite has a real policy, made of a file and of the world's records.

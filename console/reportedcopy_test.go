@@ -9,10 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/mail"
-	"sluice/internal/ui/backend"
 	"sluice/quarantine"
-	"sluice/settings"
 )
 
 const reportWarning = "Staff have reported such mail as spam."
@@ -26,7 +25,7 @@ type reportingSite struct {
 
 func (s *reportingSite) HasStaffReports(string) bool { return s.isReported }
 
-func (s *reportingSite) FindReportedCopies(_ context.Context, all []backend.QuarantinedMail, _ int) (isCopy []bool) {
+func (s *reportingSite) FindReportedCopies(_ context.Context, all []quarantine.QuarantinedMail, _ int) (isCopy []bool) {
 	s.looks++
 	for _, one := range all {
 		isCopy = append(isCopy, one.Mail == "4F4HGT0NQ0Y9L.1" && (len(all) == 1 || !s.onlyAlone))
@@ -115,7 +114,7 @@ func TestReportedCopyIsDeliveredOnlyAfterTheWarning(t *testing.T) {
 		for _, where := range []string{quarantine.AtSender, quarantine.InVault} {
 			w, site, id := holdCopy(t, where)
 			link := w.link("Minutes")
-			link = backend.Deliver.Path(link[strings.LastIndexByte(link, '/')+1:])
+			link = quarantine.Deliver.Path(link[strings.LastIndexByte(link, '/')+1:])
 			site.isReported, site.onlyAlone = true, true
 			shown, anyway := deliver(w, id, link)
 			if !strings.Contains(shown, reportWarning) || w.countReleases() > 0 {
@@ -140,7 +139,7 @@ func TestOlderAllowLinkWarnsOfAReportedCopy(t *testing.T) {
 	w, site, _ := holdCopy(t, quarantine.AtSender)
 	link := w.link("Your reward")
 	site.isReported = true
-	page := text(w.stranger().press(backend.Allow.Path(link[strings.LastIndexByte(link, '/')+1:])))
+	page := text(w.stranger().press(quarantine.Allow.Path(link[strings.LastIndexByte(link, '/')+1:])))
 	if wantTexts(t, page, []string{reportWarning}); len(w.book.Of(ann, settings.Allow)) > 0 {
 		t.Error("its sender is allowed, which releases it")
 	}

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"sluice/cluster"
+	"sluice/console/backend"
 	"sluice/console/internal/reports"
+	"sluice/filter/reports/reported"
 	"sluice/fingerprint"
-	"sluice/internal/filter/reported"
-	"sluice/internal/ui/backend"
 )
 
 func (s *fakeSite) ReportDesk() *backend.ReportDesk { return s.reports }

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/oidc"
-	"sluice/internal/testkit/smtptest"
+	"sluice/console/oidc"
+	"sluice/test/smtptest"
 )
 
 func (w *signOnWorld) require(tenant string, r oidc.Required) {

@@ -8,15 +8,15 @@ import (
 	"testing"
 	"time"
 
+	"sluice/cluster/seal"
+	"sluice/cluster/store"
+	"sluice/config/settings"
 	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/testkit/storetest"
-	"sluice/internal/vault"
-	"sluice/settings"
-	"sluice/store"
-	"sluice/store/seal"
+	"sluice/filter/reports/reported"
+	"sluice/quarantine/vault"
+	"sluice/test/smtptest"
+	"sluice/test/storetest"
 	"sluice/tracking"
 )
 

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/mail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/ui/backend"
+	"sluice/console/backend"
 )
 
 // A question is a request by a program, made once about the school and once about the clinic.

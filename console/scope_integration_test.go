@@ -9,9 +9,9 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/test/smtptest"
 )
 
 // TestTwoTabsInChromium blocks a sender for one of 300 tenants in one tab, and for everybody in another. The first has no

@@ -14,8 +14,8 @@ import (
 
 	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/tally"
 	"sluice/policy"
+	"sluice/policy/tally"
 	"sluice/tracking"
 )
 

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"sluice/console/internal/mail"
-	"sluice/internal/parse/mailquery"
-	"sluice/internal/testkit/smtptest"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
+	"sluice/test/smtptest"
+	"sluice/tracking/mailquery"
 )
 
 func addWithSubject(w *world, letter, subject string) {

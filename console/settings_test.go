@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/config/settings"
 	settingspages "sluice/console/internal/settings"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

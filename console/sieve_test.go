@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/testkit/storetest"
-	"sluice/internal/ui/backend"
-	"sluice/internal/vault"
+	"sluice/filter/reports/reported"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/quarantine/vault"
+	"sluice/test/smtptest"
+	"sluice/test/storetest"
 	"sluice/tracking"
 )
 

@@ -6,19 +6,19 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/oidc/oidctest"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/ui/backend"
+	"sluice/policy/tenure"
 	"sluice/quarantine"
-	"sluice/settings"
+	"sluice/test/oidctest"
 )
 
 // A signOutSite has the sign-outs of a book. Its mailboxes help@ and boss@ were removed from the list.
 type signOutSite struct {
 	innerSite
-	backend.SignOuts
-	backend.EndedSessions
+	quarantine.SignOuts
+	quarantine.EndedSessions
 }
 
 // An innerSite has its methods one level deeper, so that those beside it take their place.
@@ -34,7 +34,7 @@ func (s signOutSite) TenureOf(owner string) tenure.Tenure {
 
 type signOutDesk struct {
 	deskSite
-	ledger backend.SignOuts
+	ledger quarantine.SignOuts
 }
 
 func (s signOutDesk) LastSignOut(address string) tenure.SignOut { return s.ledger.LastSignOut(address) }
@@ -66,7 +66,7 @@ func TestSignOutEndsAllThatWasMadeBefore(t *testing.T) {
 		if r := phone.get(digest); r.Code != 200 || strings.Contains(text(r), "data-press") {
 			t.Errorf("a new digest: %d, or the device is still known", r.Code)
 		}
-		phone.press(linkTo(backend.Allow, digest))
+		phone.press(linkTo(quarantine.Allow, digest))
 		if !strings.Contains(text(phone.get(digest)), "data-press") {
 			t.Error("the device is not remembered")
 		}
@@ -81,7 +81,7 @@ func TestSignOutEndsAllThatWasMadeBefore(t *testing.T) {
 		byLink.wantStatus(401, "/mail")
 		byIssuer.wantStatus(401, "/mail")
 		colleague.wantStatus(200, "/mail")
-		for _, path := range []string{strings.TrimPrefix(link, w.URL), digest, linkTo(backend.Block, digest)} {
+		for _, path := range []string{strings.TrimPrefix(link, w.URL), digest, linkTo(quarantine.Block, digest)} {
 			if r := w.stranger().get(path); r.Code != 404 {
 				t.Errorf("%s: %d", path, r.Code)
 			}

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/problem"
-	"sluice/internal/ui/backend"
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/problem"
 )
 
 // Two tenants share the installation of these tests: Northfield School, whose people are the ones

@@ -12,10 +12,10 @@ import (
 	"golang.org/x/net/html"
 
 	"sluice/console/internal/web"
+	"sluice/filter/reports/origin"
 	"sluice/fingerprint"
-	"sluice/internal/filter/origin"
-	"sluice/internal/vault"
 	"sluice/policy"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
 )
 

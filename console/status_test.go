@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/problem"
-	"sluice/internal/ui/backend"
+	"sluice/console/backend"
+	"sluice/policy/problem"
 )
 
 func TestStatusOfAProviderStaysShort(t *testing.T) {

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/filter/reports/origin"
+	"sluice/filter/reports/reported"
 	"sluice/fingerprint"
-	"sluice/internal/filter/origin"
-	"sluice/internal/filter/reported"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 func TestBlockOfAWaveSparesTheInnocent(t *testing.T) {

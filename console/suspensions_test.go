@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/ui/backend"
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 // fakeSuspensions has senders of two tenants. They stay suspended unless it forgets.

@@ -16,7 +16,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"sluice/console/internal/mail"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // visit opens a page as the school's admin, in a window of some size.

@@ -13,12 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/vault"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/quarantine/vault"
+	"sluice/test/smtptest"
 	"sluice/tracking"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/ui/backend"
-	"sluice/internal/vault"
+	"sluice/console/backend"
+	"sluice/quarantine/vault"
 )
 
 // narrowedLists are the routes whose rows the parameter tenant narrows. Each has queries that together find rows of

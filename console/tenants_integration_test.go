@@ -8,10 +8,10 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"sluice/internal/problem"
-	"sluice/internal/ui/backend"
-	"sluice/internal/vault"
+	"sluice/console/backend"
 	"sluice/policy"
+	"sluice/policy/problem"
+	"sluice/quarantine/vault"
 )
 
 // A lastingShop has a provisioned tenant that outlasts world.reset.

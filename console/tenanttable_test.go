@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/config/tenant/mxwatch"
+	"sluice/console/backend"
 	"sluice/console/internal/tenants"
-	"sluice/internal/problem"
-	"sluice/internal/stats"
-	"sluice/internal/tenant/mxwatch"
-	"sluice/internal/ui/backend"
+	"sluice/policy/problem"
+	"sluice/tracking/stats"
 )
 
 // An ailingSite has tenants with problems.

@@ -9,14 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/tenant/audit"
-	"sluice/internal/tenant/oidc"
-	"sluice/internal/tenant/oidc/oidctest"
-	"sluice/internal/testkit/proxytest"
-	"sluice/internal/ui/backend"
-	"sluice/internal/vault"
-	"sluice/settings"
-	"sluice/stream/wire"
+	"sluice/config/settings"
+	"sluice/config/tenant/audit"
+	"sluice/console/backend"
+	"sluice/console/oidc"
+	"sluice/mail/wire"
+	"sluice/quarantine/vault"
+	"sluice/test/oidctest"
+	"sluice/test/proxytest"
 )
 
 // A trailReader has the lines of a world's trail, in which "ann@school.test" stands as "#ann".

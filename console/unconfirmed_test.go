@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/ui/backend"
+	"sluice/console/backend"
 )
 
 // An unreachableSite has no mail server that answers.

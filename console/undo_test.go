@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
-	"sluice/internal/vault"
-	"sluice/settings"
+	"sluice/quarantine"
+	"sluice/quarantine/vault"
+	"sluice/test/smtptest"
 )
 
 var (
@@ -288,7 +288,7 @@ func TestDigestsBlockDeletesNothing(t *testing.T) {
 	w.hideBlocked()
 	w.save(ann, listed(ann, settings.Allow, "info@partner.test"))
 	phone, link, before := w.stranger(), w.link("Trip"), w.inForce()
-	block := linkTo(backend.Block, link)
+	block := linkTo(quarantine.Block, link)
 	wantTexts(t, text(phone.undo(block, text(phone.press(block)))), []string{"Undone", "Deliver to my inbox"})
 	w.wantInForce(before)
 

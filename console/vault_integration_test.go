@@ -8,11 +8,11 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"sluice/internal/filter/reported"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/vault"
+	"sluice/filter/reports/reported"
+	"sluice/mail/wire"
 	"sluice/quarantine"
-	"sluice/stream/wire"
+	"sluice/quarantine/vault"
+	"sluice/test/smtptest"
 )
 
 // TestVaultInChromium looks at the vault's pages: light on a phone, dark on a desk.

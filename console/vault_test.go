@@ -17,18 +17,18 @@ import (
 
 	"filippo.io/age"
 
+	"sluice/cluster/store"
+	"sluice/config/settings"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/mail"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/testkit/storetest"
-	"sluice/internal/vault"
-	"sluice/internal/vault/vaultaccess"
+	"sluice/mail/wire"
 	"sluice/policy"
+	"sluice/policy/tenure"
 	"sluice/quarantine"
-	"sluice/settings"
-	"sluice/store"
-	"sluice/stream/wire"
+	"sluice/quarantine/vault"
+	"sluice/quarantine/vault/vaultaccess"
+	"sluice/test/storetest"
 )
 
 func (s *fakeSite) KeepsCopies(owner string) bool {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/vault"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
 )
 

@@ -28,7 +28,7 @@ func listAdminRoutes(t *testing.T) (routes []string) {
 			}
 		}
 	}
-	add("../cmd/proxy/internal/daemon/*.go", adminRoute, "")
+	add("../daemon/*.go", adminRoute, "")
 	add("../console/internal/*/*.go", consoleRoute, "", "/api/v1", "/-/api/v1")
 	if !slices.Contains(routes, "POST /-/reload") || !slices.Contains(routes, "DELETE /-/api/v1/vault/{mailbox}") {
 		t.Fatalf("routes are missing in %q", routes)

@@ -15,7 +15,7 @@ const modelKey = "quokka-walrus"
 // for spam, "locked" is the same with a key, and "bad" takes everything for spam.
 func serveModels(address string) error {
 	spam := []string{"Minutes of meeting"}
-	for line := range strings.Lines(string(must(os.ReadFile("../cmd/proxy/internal/llmtrial/examples.tsv")))) {
+	for line := range strings.Lines(string(must(os.ReadFile("../cmd/proxy/llmtrial/examples.tsv")))) {
 		if columns := strings.Split(line, "\t"); columns[0] == "spam" {
 			spam = append(spam, columns[5])
 		}

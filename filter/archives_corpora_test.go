@@ -25,7 +25,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // A member is a file in an archive, as another program extracts it.

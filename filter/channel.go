@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/tally"
 	"sluice/policy"
+	"sluice/policy/catalog"
+	"sluice/policy/tally"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 var (

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"sluice/internal/cluster/deadline"
-	"sluice/internal/cluster/stack"
-	"sluice/internal/filter/stage"
+	"sluice/filter/internal/stage"
+	"sluice/internal/deadline"
+	"sluice/internal/stack"
 )
 
 // check calls ask for every module of b, to start its check, and does not wait. A module that is

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // local returns the recipient name@y.test.

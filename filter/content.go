@@ -4,12 +4,12 @@ import (
 	"context"
 	"sync"
 
+	"sluice/mail/unpack"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 // Content is the module that takes messages apart for all others: MIME structure, transfer
-// encodings and charsets by stream/mime, containers by stream/unpack. It passes the parts to every
+// encodings and charsets by stream/mime, containers by mail/unpack. It passes the parts to every
 // PartScanner of the chain. Its own findings are defects of the message (ContentRules). A chain has
 // at most one Content.
 //

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/unpack"
 	"sluice/policy"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
+	"sluice/test/smtptest"
 )
 
 // A listener is a module that records every call, and can panic in one of them.
@@ -155,7 +155,7 @@ func TestPartScannerPanics(t *testing.T) {
 	}
 }
 
-// A brokenReader panics, to simulate a bug in stream/unpack or stream/mime.
+// A brokenReader panics, to simulate a bug in mail/unpack or stream/mime.
 type brokenReader struct{ close bool }
 
 func (r brokenReader) Write([]byte) { panic(secret) }

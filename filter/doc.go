@@ -43,7 +43,7 @@
 // field (Channel.Authenticated) and other header fields (Channel.AddField), and publish findings
 // about one of the message's recipients (Channel.PublishAbout).
 //
-// Package internal/filter/catalog has one row for each rule of the built-in modules.
+// Package policy/catalog has one row for each rule of the built-in modules.
 //
 // Modules inform each other by events on topics (topic.go):
 //

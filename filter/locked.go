@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"sluice/stream/unpack"
+	"sluice/mail/unpack"
 )
 
 // mayHideMacros reports whether a note says that p is encrypted along with any macros, and Office would run them.

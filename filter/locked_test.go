@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/hostile"
+	"sluice/mail/unpack"
 	"sluice/policy"
-	"sluice/stream/unpack"
+	"sluice/test/hostile"
 )
 
 var lockedPackage = string(hostile.Compound(map[string]string{"EncryptedPackage": noise(5000)}))

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/mail/unpack"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/unpack"
 	"sluice/policy"
-	"sluice/stream/unpack"
+	"sluice/test/smtptest"
 )
 
 // aMail returns a message with a file.

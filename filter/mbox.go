@@ -3,7 +3,7 @@ package filter
 import (
 	"bytes"
 
-	"sluice/stream/unpack"
+	"sluice/mail/unpack"
 )
 
 // mboxFrom begins the separator, the line before each message of a mbox file (RFC 4155

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/mail/unpack"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 // members receives what the reader of a container finds.

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"regexp"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
+	"sluice/mail/unpack"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 // Some programs do not read a header to its end if it has more than 500 fields (clamd stops at

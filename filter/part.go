@@ -4,9 +4,9 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"sluice/mail/unpack"
 	"sluice/policy"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 // A Part is one part of a message as modules see it: an entity of its MIME structure, or a member

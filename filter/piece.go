@@ -10,9 +10,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"sluice/internal/mail/cms"
+	"sluice/mail/cms"
+	"sluice/mail/unpack"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 // A piece is an open Part with the readers of its octets.

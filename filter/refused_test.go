@@ -8,14 +8,14 @@ import (
 	"slices"
 	"testing"
 
-	"sluice/dns"
 	"sluice/filter"
 	"sluice/filter/auth"
 	"sluice/filter/connection"
 	"sluice/filter/dnsbl"
 	"sluice/filter/reputation"
-	"sluice/internal/testkit/smtptest"
-	"sluice/stream/wire"
+	"sluice/mail/dns"
+	"sluice/mail/wire"
+	"sluice/test/smtptest"
 )
 
 // noPast is a reputation.Memory in this process that knows nobody.

@@ -4,15 +4,15 @@ import (
 	"cmp"
 	"slices"
 
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/tally"
+	"sluice/mail/unpack"
 	"sluice/policy"
+	"sluice/policy/catalog"
+	"sluice/policy/tally"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 // A Rule is one rule of a module. Each module has its rules in one table, from which it makes its
-// findings, and from which the reference of rules is generated. Built-in rules are declared in internal/filter/catalog.
+// findings, and from which the reference of rules is generated. Built-in rules are declared in policy/catalog.
 type Rule struct {
 	Name  string
 	Score float64       // added to the message's score

@@ -1,6 +1,6 @@
 package fingerprint
 
-import "sluice/internal/parse/byteset"
+import "sluice/internal/byteset"
 
 // A batch collects words, so that one loop finds many of them and another one hashes them.
 type batch struct {

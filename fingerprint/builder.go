@@ -11,7 +11,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
 )
 
 // Limits on how much of one message is read.

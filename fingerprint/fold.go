@@ -4,7 +4,7 @@ import (
 	"sync"
 	"unicode"
 
-	"sluice/internal/mail/lookalike"
+	"sluice/mail/lookalike"
 )
 
 // Results of fold for characters that do not become another character.

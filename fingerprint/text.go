@@ -5,8 +5,8 @@ import (
 	"math/bits"
 	"unicode/utf8"
 
-	"sluice/internal/mail/lookalike"
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
+	"sluice/mail/lookalike"
 )
 
 // wordSize is the longest word, in octets: 256. Addresses of links may be longer, but are

@@ -5,7 +5,7 @@ import (
 	"io"
 	"slices"
 
-	"sluice/internal/parse/banlist"
+	"sluice/policy/banlist"
 )
 
 // Banned returns the lists of banned words and links of all levels, the most specific first. None is empty.

@@ -1,6 +1,6 @@
 package policy
 
-import "sluice/internal/filter/tally"
+import "sluice/policy/tally"
 
 // RuleDemoted is the rule of a finding that a message has because its sender was reported. If it has a Detail, that
 // names a rule in the message's favour that was withheld, and Leeway has its points.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"sluice/internal/filter/tally"
+	"sluice/policy/tally"
 )
 
 // A Finding is one fact a module states about a session or a message.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"sluice/internal/filter/tally"
+	"sluice/policy/tally"
 )
 
 // An Effect is what one finding contributes to a disposition, to explain it.

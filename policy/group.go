@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"sluice/internal/tenant/group"
+	"sluice/policy/group"
 )
 
 // A Group gives some mailboxes of a tenant a level of settings, between their domain's and their own. A mailbox

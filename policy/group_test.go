@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/parse/banlist"
+	"sluice/policy/banlist"
 )
 
 // memberships are People with the groups that a directory has found, by local part.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"sluice/internal/filter/tally"
+	"sluice/policy/tally"
 )
 
 // rules are the merged settings of rules at one level.

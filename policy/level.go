@@ -3,7 +3,7 @@ package policy
 import (
 	"errors"
 
-	"sluice/internal/parse/banlist"
+	"sluice/policy/banlist"
 )
 
 // A Level has the settings of one level: the whole installation, a tenant, a domain, a group or a mailbox.

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 func listOf(t testing.TB, entries ...string) *List {

@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"sluice/internal/mail/lowercase"
+	"sluice/internal/lowercase"
 )
 
 // A Mailbox is an address as policy compares it. The zero Mailbox is the null sender, "<>". fmt,

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"sluice/internal/filter/tally"
+	"sluice/policy/tally"
 )
 
 func TestMildFinding(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode"
 
-	"sluice/internal/mail/dnsname"
+	"sluice/mail/dnsname"
 )
 
 // Rules about who sends outgoing mail.

@@ -3,7 +3,7 @@ package policy
 import (
 	"strings"
 
-	"sluice/internal/tenant/group"
+	"sluice/policy/group"
 )
 
 // An owner is what settings or mail belong to. It is a text in lower case with A-labels: an address

@@ -1,6 +1,6 @@
 package policy
 
-import "sluice/internal/mail/dnsname"
+import "sluice/mail/dnsname"
 
 // A Direction says which way the mail of a session goes.
 type Direction uint8

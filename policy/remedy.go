@@ -3,7 +3,7 @@ package policy
 import (
 	"strings"
 
-	"sluice/internal/mail/dnsname"
+	"sluice/mail/dnsname"
 )
 
 // AllowEntry returns the entry that allows the next message of o's sender, and nobody else's, or ""

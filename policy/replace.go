@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/tenant/group"
+	"sluice/policy/group"
 )
 
 // ErrShared is returned by WithTenants if a change may affect other tenants. Use New then.

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"strings"
 
-	"sluice/internal/tenant/group"
+	"sluice/policy/group"
 )
 
 // Values are the settings that people can see and change, with all levels merged. They are made in

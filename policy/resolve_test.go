@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/parse/banlist"
+	"sluice/policy/banlist"
 )
 
 // intern lists the settings by hand. If it forgets one, mailboxes that differ only in it share a

@@ -4,7 +4,7 @@ import (
 	"math"
 	"net/netip"
 
-	"sluice/internal/parse/banlist"
+	"sluice/policy/banlist"
 )
 
 // A Scope is the effective policy of some recipients: all levels merged. Recipients with the

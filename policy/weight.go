@@ -1,6 +1,6 @@
 package policy
 
-import "sluice/internal/filter/tally"
+import "sluice/policy/tally"
 
 // A Weight holds what Under needs, besides the score, to return the action that other thresholds
 // would have led to. Shadow mode, soft mode and a missing quarantine do not change its actions.

@@ -4,11 +4,11 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/ui/remedy"
-	"sluice/internal/vault"
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 type advisedWorld struct {

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"sluice/internal/vault"
+	"sluice/quarantine/vault"
 )
 
 const (

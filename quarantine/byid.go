@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/mail/sessionid"
-	"sluice/internal/vault"
+	"sluice/mail/sessionid"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
 )
 

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/mail/sessionid"
-	"sluice/internal/vault"
+	"sluice/mail/sessionid"
 	"sluice/policy"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
 )
 

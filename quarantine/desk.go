@@ -8,16 +8,15 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/remedy"
-	"sluice/internal/vault/vaultaccess"
+	"sluice/cluster/seal"
+	"sluice/cluster/store"
+	"sluice/config/settings"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/settings"
-	"sluice/store"
-	"sluice/store/seal"
-	"sluice/stream/wire"
+	"sluice/policy/tenure"
+	"sluice/quarantine/vault/vaultaccess"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 // Config has what a Desk needs. All fields are required, except those that say what nil means.
@@ -27,7 +26,7 @@ type Config struct {
 	Records Records
 	Pods    Pods
 	// Copies is nil if no message gets a warning that staff have reported such mail.
-	Copies backend.ReportedCopies
+	Copies ReportedCopies
 	// Watcher is nil if nobody shows how digests go.
 	Watcher Watcher
 	// Stores keep what digests have listed. The zero value: only the pods do.

@@ -1,8 +1,8 @@
 package quarantine
 
 import (
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

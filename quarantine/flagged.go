@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/filter/catalog"
-	"sluice/internal/vault"
-	"sluice/settings"
+	"sluice/config/settings"
+	"sluice/policy/catalog"
+	"sluice/quarantine/vault"
 )
 
 // A card in the vault cannot be changed. So if a virus scanner stops a release, the record of that release has

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/ui/account"
-	"sluice/internal/vault"
 	"sluice/policy"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
+	"sluice/tracking/explain"
 )
 
 // follow returns what has become of a message that waited with its sender. The search for held mail does not find an
@@ -49,7 +49,7 @@ func explainRefusal(o *tracking.Outcome) string {
 	if rule == "" || cmp.Or(o.To[0].Verdict, o.Verdict) != "rejected" {
 		return sayBounced
 	}
-	return tracking.Sentence(account.Of(o, rule).Why)
+	return tracking.Sentence(explain.Of(o, rule).Why)
 }
 
 // findEntryOf returns what an attempt has left in the vault for a mailbox. An entry that is known to be gone is the zero Held.

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/filter/catalog"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/ui/account"
-	"sluice/internal/vault"
 	"sluice/policy"
+	"sluice/policy/catalog"
+	"sluice/policy/tenure"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
+	"sluice/tracking/explain"
 )
 
 // A Held is one message that is held for one mailbox, however often its sender has tried. All
@@ -164,7 +164,7 @@ func findingsFor(o *tracking.Outcome, place int) (own []tracking.Finding) {
 
 // explain sets what follows from the findings.
 func (h *Held) explain(findings []tracking.Finding) {
-	a := account.Give(h.Rule, !h.ByRule, findings)
+	a := explain.Give(h.Rule, !h.ByRule, findings)
 	h.Reason, h.Phishing, h.known = a.Warn(tracking.Sentence(a.Why)), a.Phishing, slices.ContainsFunc(findings, knowsSender)
 }
 

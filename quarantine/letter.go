@@ -15,9 +15,8 @@ import (
 
 	"github.com/emersion/go-message/mail"
 
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/brand"
-	"sluice/internal/ui/language"
+	"sluice/config/brand"
+	"sluice/internal/language"
 	"sluice/policy"
 )
 
@@ -192,7 +191,7 @@ func (l *letter) makeRow(h shownRow, sealed string, p *Plan) row {
 	r := row{
 		Name: h.Name, Address: cmp.Or(tail(h.From), l.Text("a mail server")), Subject: cmp.Or(h.Subject, l.Text("(no subject)")),
 		When:   l.Join(l.Text("{1}.", when), l.Text(h.Reason)),
-		Review: l.URL + backend.Review.Path(sealed), Phishing: h.Phishing,
+		Review: l.URL + Review.Path(sealed), Phishing: h.Phishing,
 	}
 	if h.IsStored() && p.To == "" { // another reader of the digest has no right to the text
 		r.Read = l.URL + "/quarantine/" + url.PathEscape(h.ID) + "?rcpt=" + url.QueryEscape(h.Rcpt)
@@ -216,18 +215,18 @@ func (d *Desk) listActions(l *letter, h *Held, sealed string, mayList bool) (all
 		allow = d.AllowEntry(*h)
 	}
 	l.Lists = l.Lists || allow+block != ""
-	add := func(works bool, name string, a backend.LinkAction) {
+	add := func(works bool, name string, a LinkAction) {
 		if works {
 			all = append(all, action{name, l.URL + a.Path(sealed)})
 		}
 	}
 	asks := d.mustAsk(h)
-	add(!h.Phishing && asks, l.Text("Ask for this message"), backend.Deliver)
-	add(!h.Phishing && !asks, l.Text("Deliver"), backend.Deliver)
-	add(allow != "", l.Text("Allow and deliver"), backend.AllowAndDeliver)
-	add(allow != "", l.Text("Allow"), backend.Allow)
-	add(block != "", l.Text("Block"), backend.Block)
-	add(h.Phishing, l.Text("Details"), backend.Review)
+	add(!h.Phishing && asks, l.Text("Ask for this message"), Deliver)
+	add(!h.Phishing && !asks, l.Text("Deliver"), Deliver)
+	add(allow != "", l.Text("Allow and deliver"), AllowAndDeliver)
+	add(allow != "", l.Text("Allow"), Allow)
+	add(block != "", l.Text("Block"), Block)
+	add(h.Phishing, l.Text("Details"), Review)
 	for _, note := range h.ListNotes(allow, block) {
 		notes = append(notes, l.Text(note, h.MailingList))
 	}

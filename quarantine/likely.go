@@ -3,7 +3,7 @@ package quarantine
 import (
 	"cmp"
 
-	"sluice/internal/filter/catalog"
+	"sluice/policy/catalog"
 	"sluice/tracking"
 )
 

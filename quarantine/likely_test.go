@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/vault"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
 )
 

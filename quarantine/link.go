@@ -8,9 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
+	"sluice/policy/tenure"
 )
 
 // linkPurpose is the purpose for sealing links (package seal).
@@ -53,7 +52,7 @@ const sureKeys = 1 << 20
 // pathToSure returns the path of the link to the sure spam of a token's digest, from a place on.
 func (d *Desk) pathToSure(t token, place int) string {
 	t.key = uint64(place)
-	return backend.Deliver.Path(d.sealToken(t))
+	return Deliver.Path(d.sealToken(t))
 }
 
 // makeToken returns the token of a digest that goes to an address, without a key.

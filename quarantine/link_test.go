@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/tenant/tenure"
+	"sluice/cluster/seal"
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
-	"sluice/store/seal"
+	"sluice/policy/tenure"
 )
 
 // sendDigest sends ann@ the digest of 08:00 on the 15th, and returns the tokens in it.

@@ -10,14 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/mail/fieldtext"
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/parse/casefold"
-	"sluice/internal/parse/mailquery"
-	"sluice/internal/vault"
+	"sluice/config/settings"
+	"sluice/internal/casefold"
+	"sluice/mail/fieldtext"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/mailaddr"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
+	"sluice/tracking/mailquery"
 )
 
 // A Query describes held mail to list. All fields that are set must match.

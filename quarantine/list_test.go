@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/testkit/storetest"
+	"sluice/cluster/seal"
+	"sluice/cluster/store"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/store"
-	"sluice/store/seal"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
+	"sluice/test/storetest"
 	"sluice/tracking"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/cluster/numbering"
-	"sluice/internal/cluster/shard"
+	"sluice/cluster/numbering"
+	"sluice/cluster/shard"
 )
 
 const (

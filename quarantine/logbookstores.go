@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/cluster/shard"
-	"sluice/internal/store/sealed"
-	"sluice/store"
+	"sluice/cluster/shard"
+	"sluice/cluster/store"
+	"sluice/cluster/store/sealed"
 )
 
 // Objects never change. So a page that has grown is stored under a new name, and then its shorter copy

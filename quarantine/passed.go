@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"sluice/internal/vault"
+	"sluice/quarantine/vault"
 )
 
 // Sure spam alone causes no digest, and is counted by the next one. Mail at its sender is found again for that anyway. But

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 )
 
 func TestPlanAcrossClockChanges(t *testing.T) {

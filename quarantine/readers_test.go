@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 func TestMembersGetTheDigestOfTheirGroup(t *testing.T) {

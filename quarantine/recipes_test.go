@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // recipe returns the code block of a kind in the page about a server, with releaseWord filled in.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"strings"
 
-	"sluice/internal/filter/catalog"
-	"sluice/settings"
+	"sluice/config/settings"
+	"sluice/policy/catalog"
 	"sluice/tracking"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"testing"
 
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

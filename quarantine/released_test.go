@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/testkit/released"
-	"sluice/internal/vault"
-	"sluice/store"
+	"sluice/cluster/store"
+	"sluice/quarantine/vault"
+	"sluice/test/released"
 )
 
 // What a digest of the release has listed is not listed again.

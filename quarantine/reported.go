@@ -4,9 +4,8 @@ import (
 	"context"
 	"time"
 
-	"sluice/internal/ui/account"
-	"sluice/internal/ui/backend"
-	"sluice/internal/vault"
+	"sluice/quarantine/vault"
+	"sluice/tracking/explain"
 )
 
 // An allowance bounds the search for reported copies. A copy that it misses gets its warning when somebody opens it, or
@@ -28,12 +27,12 @@ func (d *Desk) warnOfReports(ctx context.Context, a allowance, lists ...[]Held) 
 		return
 	}
 	var rows []*Held
-	var asked []backend.QuarantinedMail
+	var asked []QuarantinedMail
 	for _, held := range lists {
 		for i := range held {
 			h := &held[i]
 			if h.Mail != "" && (h.entry == nil || h.entry.Shelf == vault.Held) && d.Copies.HasStaffReports(h.Rcpt) {
-				rows, asked = append(rows, h), append(asked, backend.QuarantinedMail{Mail: h.Mail, Mailbox: h.Rcpt, Entry: h.entry})
+				rows, asked = append(rows, h), append(asked, QuarantinedMail{Mail: h.Mail, Mailbox: h.Rcpt, Entry: h.entry})
 			}
 		}
 	}
@@ -44,7 +43,7 @@ func (d *Desk) warnOfReports(ctx context.Context, a allowance, lists ...[]Held) 
 	defer cancel()
 	for i, isCopy := range d.Copies.FindReportedCopies(ctx, asked, a.requests) {
 		if h := rows[i]; isCopy {
-			h.Reason, h.Phishing = account.WarnOfReport(h.Reason), true
+			h.Reason, h.Phishing = explain.WarnOfReport(h.Reason), true
 		}
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/vault"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
+	"sluice/quarantine/vault"
 )
 
 const (

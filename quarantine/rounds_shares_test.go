@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"sluice/internal/cluster/shard"
+	"sluice/cluster/shard"
 )
 
 // Version 3b7d52a5 has computed these. Each digit is the pod of a mailbox.

@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 	"sluice/tracking"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/storetest"
+	"sluice/test/storetest"
 )
 
 func TestDigestLeavesAtItsTimeInAnyZone(t *testing.T) {

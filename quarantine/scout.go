@@ -5,9 +5,9 @@ import (
 	"iter"
 	"time"
 
-	"sluice/internal/cluster/pace"
-	"sluice/internal/cluster/shard"
-	"sluice/internal/vault"
+	"sluice/cluster/shard"
+	"sluice/internal/pace"
+	"sluice/quarantine/vault"
 )
 
 // The name of an entry does not show which pod has its mailbox. So one pod, the scout, searches its backlog for all, and

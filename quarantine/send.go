@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/cluster/shard"
+	"sluice/cluster/shard"
 )
 
 const (

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/testkit/storetest"
-	"sluice/internal/vault"
-	"sluice/internal/vault/vaultaccess"
+	"sluice/cluster/store"
 	"sluice/policy"
-	"sluice/store"
+	"sluice/policy/tenure"
+	"sluice/quarantine/vault"
+	"sluice/quarantine/vault/vaultaccess"
+	"sluice/test/storetest"
 )
 
 // A vaulted world also has a vault, and a clock that tests set.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"sluice/internal/vault"
+	"sluice/quarantine/vault"
 )
 
 // readersAtOnce is the number of mailboxes whose cards a round reads at the same time: 32.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/vault"
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/tenure"
+	"sluice/quarantine/vault"
 )
 
 // A list of held mail has two sources, tracking and the vault. Page.Next has the place in each, with

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/vault"
-	"sluice/internal/vault/vaultaccess"
-	"sluice/settings"
-	"sluice/stream/wire"
+	"sluice/config/settings"
+	"sluice/mail/wire"
+	"sluice/quarantine/vault"
+	"sluice/quarantine/vault/vaultaccess"
 )
 
 // Replies to people who have decided about a message in the vault.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/vault"
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/tenant/tenure"
+	"sluice/policy/tenure"
 	"sluice/tracking"
 )
 

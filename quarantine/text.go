@@ -1,9 +1,9 @@
 package quarantine
 
 import (
-	"sluice/internal/mail/fieldtext"
-	"sluice/internal/parse/mailquery"
-	"sluice/stream/wire"
+	"sluice/mail/fieldtext"
+	"sluice/mail/wire"
+	"sluice/tracking/mailquery"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/cluster/numbering"
+	"sluice/cluster/numbering"
 )
 
 // While there is room, digests are also recorded in a register for each mailbox. With Redis and no store, that is the only

@@ -15,13 +15,13 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/ui/remedy"
+	"sluice/cluster/seal"
+	"sluice/config/settings"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/settings"
-	"sluice/store/seal"
-	"sluice/stream/wire"
+	"sluice/policy/tenure"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 // A world is an installation without sockets: what was held, what people said, and the mailboxes

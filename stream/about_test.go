@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // A picky module refuses or defers a message for the recipients whose names say so, at its end, and

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/filter/sender"
+	"sluice/filter/sender"
 	"sluice/policy"
 )
 

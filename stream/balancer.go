@@ -10,7 +10,7 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/internal/mail/ipaddr"
+	"sluice/internal/ipaddr"
 )
 
 // If a load balancer does not pass on the clients' addresses, all clients seem to have the

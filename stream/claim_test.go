@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/stream/conn"
+	"sluice/internal/conn"
 )
 
 // A claim is settled when TCP has acknowledged the reply, not when the reply was written.

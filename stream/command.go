@@ -3,8 +3,8 @@ package stream
 import (
 	"strconv"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // command carries out one command line.

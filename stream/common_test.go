@@ -13,14 +13,14 @@ import (
 	"sluice/cluster"
 	"sluice/filter"
 	"sluice/filter/attachment"
+	"sluice/filter/banned"
+	"sluice/filter/impersonation"
 	"sluice/filter/links"
 	"sluice/filter/reputation"
-	"sluice/internal/filter/banned"
-	"sluice/internal/filter/impersonation"
-	"sluice/internal/filter/sender"
-	"sluice/internal/parse/banlist"
-	"sluice/internal/testkit/smtptest"
+	"sluice/filter/sender"
 	"sluice/policy"
+	"sluice/policy/banlist"
+	"sluice/test/smtptest"
 )
 
 // An assessor proves that mail from 3@bounce.shop.test is shop.test's, and gives it 3 points.

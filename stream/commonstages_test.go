@@ -13,12 +13,12 @@ import (
 
 	"sluice/cluster"
 	"sluice/filter"
+	"sluice/filter/learning"
 	"sluice/filter/links"
 	"sluice/filter/reputation"
-	"sluice/internal/filter/learning"
-	"sluice/internal/filter/sender"
-	"sluice/internal/testkit/smtptest"
+	"sluice/filter/sender"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // A remarker has a harmless finding at each stage. That at the end of data is the assessor's.

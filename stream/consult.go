@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"sluice/filter"
-	"sluice/internal/filter/correspondents"
-	"sluice/internal/filter/llm"
-	"sluice/internal/filter/reported"
-	"sluice/internal/filter/sender"
+	"sluice/filter/correspondents"
+	"sluice/filter/llm"
+	"sluice/filter/reports/reported"
+	"sluice/filter/sender"
+	"sluice/internal/conn"
 	"sluice/policy"
-	"sluice/stream/conn"
 )
 
 // A language model is asked last, after greylisting, and only if its answer can change a decision. A message larger than

@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/filter/llm"
-	"sluice/internal/testkit/llmtest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/filter/llm"
 	"sluice/policy"
+	"sluice/test/llmtest"
+	"sluice/test/smtptest"
 )
 
 // While Redis does not answer, an authenticated sender may be a known one. A pod without people's changes may not know

@@ -12,8 +12,8 @@ import (
 	"sluice/filter"
 	"sluice/filter/attachment"
 	"sluice/filter/literal"
+	"sluice/mail/unpack"
 	"sluice/policy"
-	"sluice/stream/unpack"
 )
 
 // A closing module reports when its scanner is closed, and each call of Overflow.

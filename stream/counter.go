@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"sync"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // A counter bounds the number of sessions, in total and for each address.

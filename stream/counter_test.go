@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // admitted is the zero Reply: no refusal.

@@ -15,7 +15,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // commands draws commands that may be pipelined, or that are refused anywhere.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
-	"sluice/stream/conn"
+	"sluice/internal/conn"
+	"sluice/test/smtptest"
 )
 
 // pacing returns a session, and the end of the pipe where its client is.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream/upstream"
-	"sluice/stream/wire"
 )
 
 // A Destination takes one message and confirms it (I1): the recipients' server, or what policy

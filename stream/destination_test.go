@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 // An inbox is a Destination in this process that keeps committed messages.

@@ -3,9 +3,9 @@ package stream
 import (
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/internal/mail/dedup"
+	"sluice/mail/dedup"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A message larger than its window is sent on before all of it is judged, to the server that a

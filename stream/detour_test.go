@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // A swaying module publishes rules that the test chooses: one with the first octets, another at the

@@ -16,9 +16,9 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // TestDialogs plays the transcripts, most of them rows of testdata/protocol.md.

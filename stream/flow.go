@@ -3,9 +3,9 @@ package stream
 import (
 	"time"
 
-	"sluice/internal/filter/sender"
+	"sluice/filter/sender"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // overflow is called when a message has outgrown its window. It decides from what is known so far

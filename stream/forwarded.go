@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"sluice/filter"
-	"sluice/filter/auth/dkim"
-	"sluice/internal/filter/sender"
-	"sluice/internal/mail/dnsname"
+	"sluice/filter/sender"
+	"sluice/mail/dkim"
+	"sluice/mail/dnsname"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A tenant's server that forwards a message is not its author. The message must not gain a proof of From on its

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"sluice/filter"
-	"sluice/internal/mail/dedup"
+	"sluice/mail/dedup"
 	"sluice/policy"
 )
 

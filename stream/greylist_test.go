@@ -10,8 +10,8 @@ import (
 	"sluice/cluster"
 	"sluice/filter"
 	"sluice/filter/greylist"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // greylisting returns the modules for dialogs about greylisting.

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A handOver is the upstream.Leg for outgoing mail to one of our own domains. It is a session with

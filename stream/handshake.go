@@ -11,7 +11,7 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/stream/conn"
+	"sluice/internal/conn"
 )
 
 // startTLS makes the handshake. If that fails, it returns false, and the session must end.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // shakeHands returns a client that makes a handshake, with a change to a configuration that works.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // noSuchUser makes a server refuse the recipients called gone as unknown.

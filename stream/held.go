@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/filter/catalog"
-	"sluice/internal/mail/dedup"
+	"sluice/mail/dedup"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/policy/catalog"
 )
 
 // Mail that is quarantined at its sender (policy.AtSender) gets 451 at each attempt, until a

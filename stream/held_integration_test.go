@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // Real queues keep a small and a large message that is held for one of two, until it is released.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"sluice/internal/cluster/deadline"
-	"sluice/internal/cluster/stack"
+	"sluice/internal/deadline"
+	"sluice/internal/stack"
 )
 
 // nameWait bounds the look-up of a client's host name: 5 s.

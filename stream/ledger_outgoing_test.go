@@ -15,11 +15,11 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/filter/abuse"
-	"sluice/internal/testkit/smtptest"
+	"sluice/cluster/seal"
+	"sluice/filter/abuse"
 	"sluice/policy"
-	"sluice/store/seal"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // In the outgoing ledger, a sender at its rate limit writes to several domains. Their servers defer and reply

@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // The ledger compares what senders were told with what servers have committed. The senders' queues

@@ -11,15 +11,15 @@ import (
 	"testing"
 	"time"
 
-	"sluice/dns"
 	"sluice/filter"
 	"sluice/filter/auth"
 	"sluice/filter/connection"
 	"sluice/filter/dnsbl"
-	"sluice/internal/filter/sender"
-	"sluice/internal/testkit/smtptest"
+	"sluice/filter/sender"
+	"sluice/mail/dns"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // A listSite is what the tests of lists first vary.

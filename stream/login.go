@@ -12,8 +12,8 @@ import (
 	"github.com/emersion/go-sasl"
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 var loginFailures = metrics.NewCounter("sluice_relay_login_failures_total")

@@ -13,9 +13,9 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // leaveBeforeReply sends a message, and calls leave while the first server has yet to confirm it.

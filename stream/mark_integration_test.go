@@ -10,8 +10,8 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // Real queues bring a large message back for its marks, and each recipient gets one copy with his own.

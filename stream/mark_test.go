@@ -9,12 +9,12 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
+	"sluice/cluster/numbering"
 	"sluice/filter"
-	"sluice/internal/cluster/numbering"
-	"sluice/internal/filter/sender"
-	"sluice/internal/testkit/smtptest"
+	"sluice/filter/sender"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // weighing are the rules of a swaying module whose points decide. lax@y.test is never tagged by them.

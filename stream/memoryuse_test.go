@@ -12,10 +12,10 @@ import (
 	"sync"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/internal/conn"
 	"sluice/policy"
 	"sluice/stream"
-	"sluice/stream/conn"
+	"sluice/test/smtptest"
 )
 
 // A drain is a server that counts the octets of its messages and drops them.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // Counters that are used in several files. docs/reference/metrics.md describes them.

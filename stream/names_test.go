@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/dns"
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/dns"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // clientsFrom makes clients come from the addresses in their PROXY headers, and uses the DNS

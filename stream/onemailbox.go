@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // oneMailbox is the Destination of a route with a Recipient: that mailbox gets one copy for all

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // TestPostfixKeepsTheQuarantine delivers to the mailbox at a real Postfix: one copy for three

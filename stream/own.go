@@ -6,11 +6,11 @@ import (
 	"net"
 	"unicode/utf8"
 
-	"sluice/internal/filter/sender"
-	"sluice/internal/mail/inquiry"
+	"sluice/filter/sender"
+	"sluice/mail/wire"
 	"sluice/policy"
+	"sluice/stream/inquiry"
 	"sluice/stream/upstream"
-	"sluice/stream/wire"
 )
 
 // Ask asks a server of a route whether it accepts mail for a mailbox, and returns its

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"sync"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // An ownConn is the client's side of a session with ourselves, for our own mail (sending.go) and

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // pipeSession connects a client to a Server over net.Pipe, in a bubble. Routes must be by MX and for

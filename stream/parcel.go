@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream/upstream"
-	"sluice/stream/wire"
 )
 
 // A Parcel describes one message to a Destination that needs more than its octets: one of

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // If a Postfix blocks one client, only that client is refused, whatever session to Postfix is used:

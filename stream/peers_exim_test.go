@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // Exim can refuse a command and disconnect at once ("drop"). The client that caused it gets Exim's

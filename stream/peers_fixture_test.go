@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // peerGuard ends a test in which a real program hangs.

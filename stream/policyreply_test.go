@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A refusal names the rule, the page about it and the contact, whatever text the operator has set.

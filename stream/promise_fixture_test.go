@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"sluice/dns"
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/dns"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // promiseGuard ends a test that hangs.

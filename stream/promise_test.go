@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // longMessage is larger than the small windows of these tests.

@@ -10,8 +10,8 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // A queued message is sent as by the queue of a mail system: to all remaining recipients together,

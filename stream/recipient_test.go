@@ -3,8 +3,8 @@ package stream
 import (
 	"testing"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // Recipients can share a transaction if they have the same servers. On a route by MX, each domain

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/mail/bounce"
-	"sluice/internal/mail/fieldtext"
+	"sluice/mail/bounce"
+	"sluice/mail/fieldtext"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A Record describes a transaction that has ended, or a session that ended before MAIL. fmt and

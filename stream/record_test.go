@@ -8,9 +8,9 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // The record has the outcome of each recipient where it differs from that of the transaction, and

@@ -2,7 +2,7 @@ package stream
 
 import (
 	"sluice/filter"
-	"sluice/filter/auth/dkim"
+	"sluice/mail/dkim"
 )
 
 // A RecordAuth has results of RFC 8601 section 2.7, such as "pass". "" means not checked.

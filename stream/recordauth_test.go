@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // A claimant publishes its identities for each sender.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"strings"
 
-	"sluice/internal/filter/catalog"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/policy/catalog"
 )
 
 // refuse sets the reply for a message that is not delivered. If the end of data has not come yet,

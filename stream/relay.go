@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/mail/bounce"
-	"sluice/internal/mail/dnsname"
+	"sluice/mail/bounce"
+	"sluice/mail/dnsname"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A relay listener takes outgoing mail from the clients in policy.RelaySettings, and nothing else.

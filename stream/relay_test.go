@@ -15,10 +15,10 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 // The addresses of clients. The tenant school has x.test, the tenant firm y.test.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/dns"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/dns"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 func TestAllServersRefuse(t *testing.T) {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	samples "sluice/internal/testkit/released"
 	"sluice/policy"
 	"sluice/stream"
+	samples "sluice/test/released"
 )
 
 // A message was released before an upgrade, and its sender tries again after it.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"regexp"
 
-	"sluice/internal/filter/reported"
+	"sluice/filter/reports/reported"
 	"sluice/policy"
 )
 

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // A reader is a module that stores the content it gets.

@@ -9,9 +9,9 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 const shortMessage = "Message-ID: <1@x.test>\r\nSubject: one\r\n\r\nbody\r\n"

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/mail/dnsname"
+	"sluice/mail/dnsname"
+	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream/upstream"
-	"sluice/stream/wire"
 )
 
 // A Sending is a message that this installation delivers itself, with its envelope.

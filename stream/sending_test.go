@@ -13,10 +13,10 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 // sendingTo returns a message from a@x.test to mailboxes of y.test.

@@ -5,8 +5,8 @@ import (
 	"net"
 	"slices"
 
-	"sluice/internal/mail/bounce"
-	"sluice/stream/wire"
+	"sluice/mail/bounce"
+	"sluice/mail/wire"
 )
 
 // A Sent is a relay client's message that a recipient's server has confirmed. It is valid only until Relay.Sent returns.

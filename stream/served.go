@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/mail/dedup"
-	"sluice/stream/wire"
+	"sluice/mail/dedup"
+	"sluice/mail/wire"
 )
 
 // A recipient who has a message is named again when its sender retries (retry.go). If his server refuses him

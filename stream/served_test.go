@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // refusing returns a hook that gives x the reply in now at RCPT, and defers the first end of data for a second recipient.

@@ -1,6 +1,6 @@
 package stream
 
-import "sluice/stream/wire"
+import "sluice/mail/wire"
 
 // A relay client writes our reply into a bounce, whose reader would blame this filter. So a failure names the remote
 // server. The name is only for the wire: the log and all that compares or interprets replies never see it.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 func TestServerIsNamedAtTheEndOfData(t *testing.T) {

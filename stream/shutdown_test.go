@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // A gate is a module that votes when the test lets it.

@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"sluice/internal/mail/dedup"
-	"sluice/stream/wire"
+	"sluice/mail/dedup"
+	"sluice/mail/wire"
 )
 
 // One reply cannot say that some recipients get a message and others do not. In that case nobody

@@ -3,8 +3,8 @@ package stream
 import (
 	"context"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // RuleWaited marks the record of an attempt to deliver spooled mail. Its detail is the id under which the message came.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // A blocklist is a module that finds the client listed, at one stage.

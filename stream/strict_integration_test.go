@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // startRelayTo starts a smart host for clients on this host, whose mail all goes to one server.

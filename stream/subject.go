@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"sluice/mail/wire"
 	"sluice/stream/mime"
-	"sluice/stream/wire"
 )
 
 // charsetReach is how far below the header the charset of the first part is sought: 4 KiB.

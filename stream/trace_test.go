@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // tracing returns a transaction with these values for its header fields.

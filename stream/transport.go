@@ -3,7 +3,7 @@ package stream
 import (
 	"time"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // A transport is how a transaction's message gets to its recipients. It follows from the route of

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // TurnedAway is the verdict for a connection that gets 421, if no other record says why. Only some of

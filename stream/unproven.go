@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/mail/bounce"
-	"sluice/stream/wire"
+	"sluice/mail/bounce"
+	"sluice/mail/wire"
 )
 
 // Until its field has come, a client may be a stranger at the same provider. So unknown recipients count

@@ -11,10 +11,10 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 const withKey = "X-Key: school-key\r\n" + agenda

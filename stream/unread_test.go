@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/filter/sender"
-	"sluice/internal/testkit/smtptest"
+	"sluice/filter/sender"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // missingNotes are those of a Redis that may have left a look-up unanswered.

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/correspondents"
-	"sluice/internal/filter/sender"
+	"sluice/filter/correspondents"
+	"sluice/filter/sender"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/policy/catalog"
 )
 
 // A refusal is final only if we knew all that could have prevented it. A pod that lacks people's

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // A pupil is a module that passes on the outcomes that it is told.

@@ -1,8 +1,8 @@
 package stream
 
 import (
-	"sluice/stream/conn"
-	"sluice/stream/wire"
+	"sluice/internal/conn"
+	"sluice/mail/wire"
 )
 
 // An outgoing message is held whole: the signature on top needs all of the body, and a stranger's

@@ -4,7 +4,7 @@ import (
 	"net"
 	"sync/atomic"
 
-	"sluice/stream/conn"
+	"sluice/internal/conn"
 )
 
 // A window holds the octets of one message that were read and have not been sent to the

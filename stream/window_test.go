@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sluice/stream/conn"
+	"sluice/internal/conn"
 )
 
 // TestWindowKeepsOctets performs random operations on a window and on a plain slice. Both must have

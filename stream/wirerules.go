@@ -1,8 +1,8 @@
 package stream
 
 import (
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // The functions below are for "sluice scan", which judges a message without a session.

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/store/sealed"
-	"sluice/store"
-	"sluice/store/seal"
+	"sluice/cluster/seal"
+	"sluice/cluster/store"
+	"sluice/cluster/store/sealed"
 )
 
 // An Archive puts outcomes into stores within seconds, and searches there for those that no pod has

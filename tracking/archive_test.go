@@ -10,10 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/testkit/storetest"
-	"sluice/store"
-	"sluice/store/seal"
+	"sluice/cluster/seal"
+	"sluice/cluster/store"
+	"sluice/test/smtptest"
+	"sluice/test/storetest"
 )
 
 // A shelf is a Store with faults.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"sluice/internal/mail/dedup"
-	"sluice/internal/mail/retries"
+	"sluice/mail/dedup"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/tracking/retries"
 )
 
 // Like the author (author.go), what connects the attempts of a message is stored as a finding without a score. It

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/parse/mailquery"
 	"sluice/policy"
+	"sluice/tracking/mailquery"
 )
 
 // ParseQuery makes a Query from what a person has typed or pasted into a search field:

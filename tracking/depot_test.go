@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/storetest"
-	"sluice/store"
-	"sluice/store/seal"
+	"sluice/cluster/seal"
+	"sluice/cluster/store"
+	"sluice/test/storetest"
 )
 
 // A depot is a Store that counts requests, takes its time and fails as its test says.

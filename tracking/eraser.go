@@ -9,8 +9,8 @@ import (
 	"slices"
 	"unsafe"
 
-	"sluice/internal/store/sealed"
-	"sluice/store"
+	"sluice/cluster/store"
+	"sluice/cluster/store/sealed"
 )
 
 // A subject is erased by overwriting it in a copy of its segment. Sizes, offsets and serials stay, so the copy takes the

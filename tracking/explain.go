@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"sluice/internal/filter/catalog"
 	"sluice/policy"
+	"sluice/policy/catalog"
 )
 
 // An Explanation says what a rule means, for people who do not know our rules.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // fill adds many outcomes, enough for some segments, and returns their ids, the newest first.

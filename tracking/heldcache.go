@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/store/sealed"
+	"sluice/cluster/store/sealed"
 )
 
 // cachedSize is what an entry of the cache takes besides its segment, in bytes.

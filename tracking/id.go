@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/mail/sessionid"
+	"sluice/mail/sessionid"
 )
 
 // An id is an Outcome.ID in a form that can be compared without making a string: the 64 bits of

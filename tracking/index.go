@@ -6,7 +6,7 @@ import (
 	mathrand "math/rand/v2"
 	"slices"
 
-	"sluice/store"
+	"sluice/cluster/store"
 )
 
 // Pods of version 1 store held mail only among all other mail. A tidier copies it into heldMail, and marks

@@ -3,7 +3,7 @@ package tracking
 import (
 	"cmp"
 
-	"sluice/internal/stats"
+	"sluice/tracking/stats"
 )
 
 // hasKind reports whether an outcome matches Query.Kind.

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/filter/tally"
+	"sluice/policy/tally"
 )
 
 // Like the author (author.go), each Finding.Note is a further finding without a score. These come first of all such. The rule

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/filter/tally"
+	"sluice/policy/tally"
 )
 
 func TestNotesAreStored(t *testing.T) {

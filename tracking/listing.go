@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/store/sealed"
-	"sluice/store"
+	"sluice/cluster/store"
+	"sluice/cluster/store/sealed"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"sluice/cluster"
-	"sluice/internal/cluster/numbering"
+	"sluice/cluster/numbering"
 )
 
 // Pods are the other pods. A *cluster.Peer implements it.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/parse/casefold"
-	"sluice/internal/parse/mailquery"
-	"sluice/internal/tenant/tenure"
+	"sluice/internal/casefold"
+	"sluice/policy/tenure"
+	"sluice/tracking/mailquery"
 )
 
 // A matcher is a Query prepared for matching.

@@ -8,7 +8,7 @@ import (
 	"errors"
 	"slices"
 
-	"sluice/store"
+	"sluice/cluster/store"
 )
 
 // mergeSize is how much a merge reads before it writes: 4 MiB.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/mail/sessionid"
+	"sluice/mail/sessionid"
 )
 
 // A millionDepot has 15 days of history at a million messages a day. To save memory, it has the content only of

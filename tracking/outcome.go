@@ -5,9 +5,9 @@ import (
 	"net/netip"
 	"time"
 
-	"sluice/internal/filter/tally"
-	"sluice/internal/mail/retries"
 	"sluice/policy"
+	"sluice/policy/tally"
+	"sluice/tracking/retries"
 )
 
 // An Outcome is the result of one transaction. Unknown fields are zero. Texts come from outside

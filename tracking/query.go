@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/parse/mailquery"
-	"sluice/internal/stats"
+	"sluice/tracking/mailquery"
+	"sluice/tracking/stats"
 )
 
 // A Query describes the mail to search for. All fields that are set must match.

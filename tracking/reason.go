@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"sluice/internal/filter/catalog"
+	"sluice/policy/catalog"
 )
 
 // PhishingWarning follows the reason for a message that may be phishing.

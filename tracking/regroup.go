@@ -8,7 +8,7 @@ import (
 	"errors"
 	"slices"
 
-	"sluice/store"
+	"sluice/cluster/store"
 )
 
 // Pods store the mail of all tenants together. Once no pod has such segments in memory, a tidier regroups them: it sorts

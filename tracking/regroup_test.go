@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // addTenants adds n outcomes of 101 tenants in turn. Every 50th also has a recipient of the tenant "guest", and every

@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/filter/tally"
-	"sluice/internal/mail/retries"
-	"sluice/internal/testkit/released"
+	"sluice/cluster/store"
 	"sluice/policy"
-	"sluice/store"
+	"sluice/policy/tally"
+	"sluice/test/released"
+	"sluice/tracking/retries"
 )
 
 func TestReleasedCallErasesSubjects(t *testing.T) {

@@ -3,7 +3,7 @@ package tracking
 import (
 	"slices"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // replyFor returns what a visitor who is not an operator may read of the server's reply. There is one for all whom the

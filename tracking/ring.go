@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/store/sealed"
+	"sluice/cluster/store/sealed"
 )
 
 // A Config is the configuration of a Ring. The zero value has sensible defaults.

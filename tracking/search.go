@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/mail/retries"
-	"sluice/internal/parse/casefold"
+	"sluice/internal/casefold"
+	"sluice/tracking/retries"
 )
 
 // ErrNext is returned if Query.Next is not from a Result.

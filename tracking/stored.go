@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/mail/sessionid"
-	"sluice/internal/store/sealed"
-	"sluice/internal/store/storemark"
-	"sluice/store"
+	"sluice/cluster/store"
+	"sluice/cluster/store/sealed"
+	"sluice/cluster/store/storemark"
+	"sluice/mail/sessionid"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/mail/sessionid"
-	"sluice/internal/testkit/smtptest"
-	"sluice/store"
+	"sluice/cluster/store"
+	"sluice/mail/sessionid"
+	"sluice/test/smtptest"
 )
 
 func TestUnreadableObject(t *testing.T) {

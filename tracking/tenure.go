@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/tenant/tenure"
+	"sluice/policy/tenure"
 )
 
 // A Tenure limits an owner to the mail that came for one tenant since some time. A domain may have

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/cluster/pace"
-	"sluice/internal/store/sealed"
+	"sluice/cluster/store/sealed"
+	"sluice/internal/pace"
 )
 
 const (

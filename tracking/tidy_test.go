@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // leftovers makes some pods store some outcomes each, and die. It returns the ids, the oldest first.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/storetest"
 	"sluice/policy"
+	"sluice/test/storetest"
 )
 
 func thresholds(tag, quarantine, reject float64) Trial {

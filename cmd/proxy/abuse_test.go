@@ -6,7 +6,7 @@ import (
 	"strings"
 	"syscall"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // stopStolenAccount has pods count a sender's mail together, suspend him, and remember that.

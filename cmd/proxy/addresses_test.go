@@ -16,7 +16,7 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // addressConfig has a value at an international domain for every key that holds an address or a domain.

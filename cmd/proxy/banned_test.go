@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/scan"
 	"sluice/config"
-	"sluice/internal/parse/mailfile"
-	"sluice/internal/testkit/smtptest"
+	"sluice/daemon/assemble"
+	"sluice/daemon/scan"
+	"sluice/mail/mailfile"
+	"sluice/test/smtptest"
 )
 
 const ownPolicy = `hostname: mx.test

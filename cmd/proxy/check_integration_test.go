@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // check-config --connect tries every engine, and fails if one does not answer.

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/cmd/proxy/internal/daemon"
-	"sluice/internal/testkit/smtptest"
+	"sluice/daemon"
+	"sluice/test/smtptest"
 )
 
 // A held server holds back its reply to the end of data if a test asks for that.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"sluice/cmd/proxy/internal/usage"
+	"sluice/cmd/proxy/usage"
 )
 
 type commandsCommand struct {

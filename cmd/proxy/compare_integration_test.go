@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/cmd/proxy/internal/setup"
-	"sluice/internal/testkit/smtptest"
+	"sluice/cmd/proxy/setup"
+	"sluice/test/smtptest"
 )
 
 // The same mail goes to a stock Postfix alone, and through Sluice after "sluice setup". Nobody may notice a

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // A balancer that hides the clients' addresses has one address for all senders. Their

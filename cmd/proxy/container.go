@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"sluice/cmd/proxy/internal/daemon"
-	"sluice/cmd/proxy/internal/setup"
+	"sluice/cmd/proxy/setup"
+	"sluice/daemon"
 )
 
 type containerCommand struct {

@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"strings"
 
-	"sluice/cmd/proxy/internal/copies"
+	"sluice/cmd/proxy/copies"
 	"sluice/config"
 )
 

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/daemon/assemble"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // TestI3Corpora sends every message of the corpora through a server with all

@@ -14,14 +14,14 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/scan"
 	"sluice/config"
+	"sluice/daemon/assemble"
+	"sluice/daemon/scan"
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/parse/mailfile"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/mailfile"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // A corpusMessage is one message of the public corpora, with CRLF line ends as

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // The templates of a damager mark the places where damage is most likely to change a reading. A joint is between two

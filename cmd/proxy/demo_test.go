@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/demo"
-	"sluice/cmd/proxy/internal/process"
+	"sluice/cmd/proxy/demo"
+	"sluice/daemon/assemble"
+	"sluice/daemon/process"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // The demo is the first that anybody sees: every outcome is as its table says,

@@ -8,7 +8,7 @@ import (
 
 	"sluice/filter/antivirus"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // TestQuarantineOfAnEngineBeyondTheWindow runs setAsideLate with a real clamd.

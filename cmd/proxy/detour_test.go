@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // setAside is a configuration with a quarantine for viruses. The first %q is

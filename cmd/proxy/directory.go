@@ -11,12 +11,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/site"
 	"sluice/config"
-	"sluice/dns"
-	"sluice/internal/tenant/directory"
-	"sluice/internal/tenant/mailboxes"
+	"sluice/config/tenant/directory"
+	"sluice/config/tenant/mailboxes"
+	"sluice/daemon/assemble"
+	"sluice/daemon/site"
+	"sluice/mail/dns"
 	"sluice/policy"
 )
 

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/problem"
-	"sluice/internal/testkit/smtptest"
+	"sluice/policy/problem"
+	"sluice/test/smtptest"
 )
 
 // startDirectory starts a directory with two people at a domain.

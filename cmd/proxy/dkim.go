@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/internal/outgoing/signing"
+	"sluice/daemon/assemble"
+	"sluice/mail/dkim/signing"
 	"sluice/policy"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 const listed = `

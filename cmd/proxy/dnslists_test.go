@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/daemon/assemble"
+	"sluice/test/smtptest"
 )
 
 // The lists in the example's comments work once they are uncommented.

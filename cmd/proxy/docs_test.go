@@ -9,14 +9,14 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/correspondents"
-	"sluice/internal/filter/reported"
-	"sluice/internal/mail/mboxline"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/manual"
-	"sluice/reports"
+	"sluice/daemon/assemble"
+	"sluice/filter/correspondents"
+	"sluice/filter/reports"
+	"sluice/filter/reports/reported"
+	"sluice/internal/manual"
+	"sluice/mail/mboxline"
+	"sluice/policy/catalog"
+	"sluice/test/smtptest"
 )
 
 // The page about header fields lists every field that stream writes, and no other.
@@ -71,7 +71,7 @@ func TestReasonsAreRules(t *testing.T) {
 		t.Fatal(files, err)
 	}
 	found := 0
-	for _, file := range append(files, "../../internal/vault/spool/failure.go") {
+	for _, file := range append(files, "../../quarantine/vault/spool/failure.go") {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/setup"
-	"sluice/dns"
-	"sluice/internal/testkit/smtptest"
+	"sluice/cmd/proxy/setup"
+	"sluice/mail/dns"
+	"sluice/test/smtptest"
 )
 
 // startAsSetUp runs the program with the file that setup writes below root, and returns its address for mail.

@@ -1,6 +1,6 @@
 package main
 
-import "sluice/cmd/proxy/internal/setup"
+import "sluice/cmd/proxy/setup"
 
 type dovecotCommands struct {
 	Add    dovecotAddCommand    `cmd:"" help:"Set up this host's Dovecot to put tagged spam into Junk, and to report the mail that users move into or out of Junk."`

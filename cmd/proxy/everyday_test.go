@@ -17,11 +17,11 @@ import (
 	"github.com/emersion/go-msgauth/dkim"
 
 	"sluice/config"
-	"sluice/internal/filter/learning/everyday"
-	"sluice/internal/filter/starter"
-	"sluice/internal/testkit/proxytest"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/lesson"
+	"sluice/console/lesson"
+	"sluice/filter/learning/everyday"
+	"sluice/filter/starter"
+	"sluice/test/proxytest"
+	"sluice/test/smtptest"
 )
 
 // An everydaySite has the packaged configuration, with protection on. Greylisting is off, which would only put the verdict off.
@@ -122,7 +122,7 @@ func TestEverydayMailOnTheFirstDay(t *testing.T) {
 // The site's good mail is plain letters, and its spam is made by programs, as most everyday mail is.
 func TestEverydayMailAfterLearning(t *testing.T) {
 	smtptest.Long(t)
-	examples, err := starter.ReadWritten(os.DirFS("../../internal/filter/starter/examples"))
+	examples, err := starter.ReadWritten(os.DirFS("../../filter/starter/examples"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 const exampleConfig = "../../deploy/sluice.yaml"

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/daemon"
 	"sluice/config"
-	"sluice/internal/filter/catalog"
+	"sluice/daemon"
+	"sluice/daemon/assemble"
 	"sluice/policy"
+	"sluice/policy/catalog"
 )
 
 // Each advice of "explain" is valid configuration, and gets a message with the finding delivered.

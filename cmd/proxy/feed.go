@@ -11,11 +11,11 @@ import (
 	"slices"
 	"time"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/scan"
+	"sluice/daemon/assemble"
+	"sluice/daemon/scan"
 	"sluice/filter"
 	"sluice/fingerprint"
-	"sluice/internal/parse/textfile"
+	"sluice/internal/textfile"
 	"sluice/stream"
 )
 

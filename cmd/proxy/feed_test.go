@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/daemon/assemble"
+	"sluice/test/smtptest"
 )
 
 // spamText is a text that people have reported.

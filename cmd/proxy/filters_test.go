@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"sluice/filter/antivirus"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // TestI3RealFilters has a real rspamd, OpenDKIM and SpamAssassin judge mail, as they do

@@ -8,14 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
+	"sluice/daemon/assemble"
 	"sluice/filter"
 	"sluice/filter/antivirus"
-	"sluice/internal/testkit/proxytest"
-	"sluice/internal/testkit/smtptest"
-	"sluice/maillog"
 	"sluice/stream"
+	"sluice/test/proxytest"
+	"sluice/test/smtptest"
+	"sluice/tracking/maillog"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // A formSite is a running program with a store, and without provision.route.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 func TestGroupsFromDirectoryAndPartnerWithoutTLS(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // guideBlocks returns the blocks of code in a guide that follow a heading.

@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/cmd/proxy/internal/process"
-	"sluice/internal/testkit/smtptest"
+	"sluice/daemon/process"
 	release "sluice/internal/version"
+	"sluice/test/smtptest"
 )
 
 // patience bounds waits for another process. It is more than one needs on a machine with ten

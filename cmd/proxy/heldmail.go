@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"sluice/cmd/proxy/internal/copies"
+	"sluice/cmd/proxy/copies"
 	"sluice/quarantine"
 	"sluice/tracking"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // TestTrialOnTwoPodsAfterRestart: only the store knows the mail from before the restart, and each pod has one more.

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"sluice/filter/antivirus"
-	"sluice/internal/testkit/hostile"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/hostile"
+	"sluice/test/smtptest"
 )
 
 // TestHostileClamd scans EICAR in every container and encoding with a real

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"sluice/filter/antivirus"
-	"sluice/internal/testkit/hostile"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/hostile"
+	"sluice/test/smtptest"
 )
 
 // A blindEngine never finds anything.

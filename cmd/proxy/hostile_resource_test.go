@@ -18,11 +18,11 @@ import (
 	"testing"
 	"time"
 
-	"sluice/cmd/proxy/internal/assemble"
+	"sluice/daemon/assemble"
 	"sluice/filter"
-	"sluice/internal/testkit/hostile"
-	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
+	"sluice/test/hostile"
+	"sluice/test/smtptest"
 )
 
 // A heapMeter is a module that notes how large the heap was at most while

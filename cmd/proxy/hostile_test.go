@@ -10,16 +10,16 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
+	"sluice/daemon/assemble"
 	"sluice/filter"
 	"sluice/filter/antivirus"
-	"sluice/internal/testkit/hostile"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/unpack"
+	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream"
-	"sluice/stream/unpack"
-	"sluice/stream/wire"
+	"sluice/test/hostile"
+	"sluice/test/smtptest"
 )
 
 // knownMisses are the cases that still fail, with the reason. They run all the

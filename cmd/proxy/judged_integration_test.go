@@ -19,7 +19,7 @@ import (
 	"testing"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // With these thresholds, points stop nothing: a forger could make up for them.

@@ -6,8 +6,8 @@ import (
 	"os"
 	"strings"
 
-	"sluice/cmd/proxy/internal/copies"
-	"sluice/cmd/proxy/internal/junk"
+	"sluice/cmd/proxy/copies"
+	"sluice/cmd/proxy/junk"
 )
 
 type dovecotJunkCommand struct {

@@ -17,7 +17,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 const (

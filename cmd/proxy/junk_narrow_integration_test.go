@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 const narrowConfig = `hostname: mx.y.test

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 func TestKeptWithEmptiedRedis(t *testing.T) {

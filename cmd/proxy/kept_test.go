@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // A keptHost is one pod with a folder store, which a test restarts with other settings.

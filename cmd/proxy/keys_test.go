@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/proxytest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/proxytest"
+	"sluice/test/smtptest"
 )
 
 func makeSigningKey(t *testing.T, flags ...string) string {

@@ -12,10 +12,10 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"sluice/cmd/proxy/internal/daemon"
-	"sluice/internal/filter/learning"
-	"sluice/internal/parse/mailfile"
-	"sluice/internal/ui/lesson"
+	"sluice/console/lesson"
+	"sluice/daemon"
+	"sluice/filter/learning"
+	"sluice/mail/mailfile"
 )
 
 type learnCommand struct {

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/lesson"
+	"sluice/console/lesson"
+	"sluice/test/smtptest"
 )
 
 func TestLearnDryRun(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/filter/learning/everyday"
-	"sluice/internal/testkit/smtptest"
+	"sluice/filter/learning/everyday"
+	"sluice/test/smtptest"
 )
 
 // The message has 7 learned points, -0.5 for its author and 4 for its link.

@@ -11,11 +11,11 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/daemon"
-	"sluice/internal/filter/learning"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
+	"sluice/console/backend"
+	"sluice/daemon"
+	"sluice/daemon/assemble"
+	"sluice/filter/learning"
+	"sluice/test/smtptest"
 )
 
 // writeLesson returns a message whose words are typical of its kind, in an order of its own.

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
+	"sluice/daemon/assemble"
 )
 
 // Commands fetch a list only if they are asked to, and never show its key.

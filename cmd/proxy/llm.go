@@ -9,15 +9,15 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/llmtrial"
-	"sluice/cmd/proxy/internal/scan"
-	"sluice/cmd/proxy/internal/site"
+	"sluice/cluster/store/storemark"
+	"sluice/cmd/proxy/llmtrial"
 	"sluice/config"
-	"sluice/internal/filter/llm"
-	"sluice/internal/parse/mailfile"
-	"sluice/internal/store/storemark"
-	"sluice/internal/ui/lesson"
+	"sluice/console/lesson"
+	"sluice/daemon/assemble"
+	"sluice/daemon/scan"
+	"sluice/daemon/site"
+	"sluice/filter/llm"
+	"sluice/mail/mailfile"
 	"sluice/policy"
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/llmtrial"
-	"sluice/internal/testkit/llmtest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/cmd/proxy/llmtrial"
+	"sluice/test/llmtest"
+	"sluice/test/smtptest"
 )
 
 // Their model proves the protocol: each answer is one of the words, and few are right.

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"testing"
 
-	"sluice/cmd/proxy/internal/llmtrial"
+	"sluice/cmd/proxy/llmtrial"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/llmtest"
+	"sluice/test/llmtest"
 )
 
 func modelFlags(url string) []string {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/filter/learning/everyday"
+	"sluice/filter/learning/everyday"
 )
 
 // A strangersLetter comes from an authenticated sender. Further fields may follow its subject. All are model-written.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"sluice/cmd/proxy/internal/daemon"
-	"sluice/internal/filter/plugin"
-	"sluice/internal/parse/secrets"
+	"sluice/daemon"
+	"sluice/filter/plugin"
+	"sluice/internal/secrets"
 )
 
 func main() {

@@ -11,8 +11,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"sluice/internal/filter/plugin"
-	"sluice/internal/testkit/smtptest"
+	"sluice/filter/plugin"
+	"sluice/test/smtptest"
 )
 
 // asProgram in the environment makes the test binary be the program, so that
@@ -65,7 +65,7 @@ func TestExitCodes(t *testing.T) {
 		{"warned, strict", warned, []string{"check-config", "--strict", "-"}, exitWarnings},
 		{"bad, strict", warned + "x: 1\n", []string{"check-config", "--strict", "-"}, exitFailed},
 		{"servers not reachable", good + "auth: {enabled: false}\n", []string{"check-config", "--connect", "-"}, exitFailed},
-		{"run with a bad file", "", []string{"run", "--config", "internal/assemble/testdata/config/unknown-keys.yaml"}, exitFailed},
+		{"run with a bad file", "", []string{"run", "--config", "../../daemon/assemble/testdata/config/unknown-keys.yaml"}, exitFailed},
 		{"set", good, []string{"check-config", "--set", "limits.sessions=0", "-"}, exitFailed},
 		{"nobody there", "", []string{"healthcheck", "--admin", "127.0.0.1:1"}, exitFailed},
 	} {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // A real Postfix is greylisted, tries again from another address, and its mail arrives

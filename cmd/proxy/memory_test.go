@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // remembering is a configuration that also remembers senders on this machine. Mail from

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // A firm replaces its list of mailboxes by one at its new domain, and makes the old domain an alias.

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // In a user namespace, all accounts that are not mapped look like 65534.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // TestI6NothingIsOpenedForWriting runs the demo, which sends messages of every

@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/daemon"
-	"sluice/internal/tenant/oidc"
+	"sluice/console/oidc"
+	"sluice/daemon"
+	"sluice/daemon/assemble"
 	"sluice/policy"
 )
 

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/problem"
-	"sluice/internal/tenant/oidc"
-	"sluice/internal/tenant/oidc/oidctest"
-	"sluice/internal/testkit/proxytest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/console/oidc"
+	"sluice/policy/problem"
+	"sluice/test/oidctest"
+	"sluice/test/proxytest"
+	"sluice/test/smtptest"
 )
 
 // newBrowser returns a client that keeps cookies, and follows no redirect.

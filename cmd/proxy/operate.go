@@ -13,8 +13,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"sluice/cmd/proxy/internal/daemon"
 	"sluice/config"
+	"sluice/daemon"
 )
 
 // These commands ask the running process and print its answer.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/daemon/assemble"
+	"sluice/test/smtptest"
 )
 
 // TestListsOfAllPods: an entry that is added or removed at one pod is so at all, and ends

@@ -3,9 +3,9 @@ package main
 import (
 	"testing"
 
-	"sluice/internal/testkit/hostile"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/hostile"
+	"sluice/test/smtptest"
 )
 
 // TestOrdinaryScan has the program judge good mail that resembles hostile mail:

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // Lists stay in force while a Redis Cluster evicts them, is emptied, loses a shard and dies, also on a pod that starts then.

@@ -7,8 +7,8 @@ import (
 	"net/url"
 	"text/tabwriter"
 
-	"sluice/internal/ui/backend"
-	"sluice/stream/wire"
+	"sluice/console/backend"
+	"sluice/mail/wire"
 )
 
 type outgoingCommands struct {

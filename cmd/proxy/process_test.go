@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // If the reader of the log goes away, nothing but lines is lost.

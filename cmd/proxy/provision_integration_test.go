@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"sluice/internal/testkit/proxytest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/proxytest"
+	"sluice/test/smtptest"
 )
 
 // provideForTenant: what a tenant gets at one pod works at another, outlives them, and ends with the tenant.

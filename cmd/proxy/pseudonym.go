@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"sluice/maillog"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
+	"sluice/tracking/maillog"
 )
 
 // pseudonymCommand prints the pseudonyms that the log has instead of addresses.

@@ -22,10 +22,10 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"sluice/cmd/proxy/internal/setup"
+	"sluice/cmd/proxy/setup"
 	"sluice/config"
-	"sluice/dns"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/dns"
+	"sluice/test/smtptest"
 )
 
 // A setUpSite runs the file that setup writes for example.test, with protection switched on.

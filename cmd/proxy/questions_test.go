@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"sluice/filter/literal"
-	"sluice/internal/testkit/hostile"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/hostile"
+	"sluice/test/smtptest"
 )
 
 // A recipe says how an answer of questions.md is tried.

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/problem"
-	"sluice/internal/testkit/smtptest"
+	"sluice/policy/problem"
+	"sluice/test/smtptest"
 )
 
 // sendToMany sends one message from an address of loopback to some recipients, with or without pipelined RCPTs, and returns the last reply.

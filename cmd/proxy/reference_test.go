@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/daemon"
 	"sluice/config"
+	"sluice/daemon"
+	"sluice/daemon/assemble"
 )
 
 // The pages under docs/reference are what the program prints.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"sluice/internal/testkit/released"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/released"
+	"sluice/test/smtptest"
 )
 
 // restoreRedis writes the entries of a sample. Redis computes ages from the time to live, so each

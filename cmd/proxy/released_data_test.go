@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/released"
+	"sluice/test/released"
 )
 
 // The feed and the model judge a message as they did, which also needs the same sketches and features.

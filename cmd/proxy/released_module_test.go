@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/released"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/released"
+	"sluice/test/smtptest"
 )
 
 // splitFrames returns a set with a line for each frame, or for each key of one that has a JSON object.

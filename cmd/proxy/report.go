@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"net/url"
 
-	"sluice/cmd/proxy/internal/daemon"
 	"sluice/config"
-	"sluice/internal/parse/mailfile"
+	"sluice/daemon"
+	"sluice/mail/mailfile"
 )
 
 type reportCommand struct {

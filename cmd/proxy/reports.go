@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"sluice/cmd/proxy/internal/site"
+	"sluice/daemon/site"
 )
 
 type reportsCommands struct {

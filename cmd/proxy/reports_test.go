@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/cmd/proxy/internal/daemon"
 	"sluice/console"
-	"sluice/internal/testkit/smtptest"
+	"sluice/daemon"
+	"sluice/test/smtptest"
 )
 
 // fixedSeed is for a single pod at which a changed copy must match. Without a secret it draws the seed of its fingerprints.

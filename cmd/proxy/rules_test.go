@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"sluice/cmd/proxy/internal/assemble"
+	"sluice/daemon/assemble"
 	"sluice/filter"
 	"sluice/policy"
 )

@@ -5,8 +5,8 @@ import (
 	"os"
 
 	"sluice"
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/daemon"
+	"sluice/daemon"
+	"sluice/daemon/assemble"
 )
 
 type runCommand struct {

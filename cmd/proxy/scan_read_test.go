@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"sluice/internal/testkit/hostile"
+	"sluice/test/hostile"
 )
 
 func inUTF16(s string, mark unicode.BOMPolicy) string {

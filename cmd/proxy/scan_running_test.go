@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/site"
+	"sluice/daemon/site"
 )
 
 func TestScanUsesTheRunningSite(t *testing.T) {

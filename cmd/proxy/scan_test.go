@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/cmd/proxy/internal/scan"
+	"sluice/daemon/scan"
 	"sluice/filter/literal"
 )
 
@@ -138,7 +138,7 @@ func TestScanInputs(t *testing.T) {
 		{"bad address", "", []string{"--ip", "1.2.3", at("a.eml")}, exitUsage, nil, "--ip"},
 		{"bad sender", "", []string{"--from", "a b", at("a.eml")}, exitUsage, nil, "--from"},
 		{"bad recipient", "", []string{"--rcpt", "<>", at("a.eml")}, exitUsage, nil, "--rcpt"},
-		{"bad configuration", "", []string{"--config", "internal/assemble/testdata/config/unknown-keys.yaml", at("a.eml")}, exitFailed, nil, "unknown key"},
+		{"bad configuration", "", []string{"--config", "../../daemon/assemble/testdata/config/unknown-keys.yaml", at("a.eml")}, exitFailed, nil, "unknown key"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			code, got, errs := results(t, c.stdin, c.args...)

@@ -19,7 +19,7 @@ import (
 	"testing"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // A planted is a key or a secret that no output may have.

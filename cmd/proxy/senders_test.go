@@ -10,7 +10,7 @@ import (
 
 	"sluice/console"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // authenticate turns authentication on in all pods, with these DNS records and further settings, until

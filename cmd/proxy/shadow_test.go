@@ -9,15 +9,15 @@ import (
 	"testing"
 
 	"sluice/cluster"
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/daemon"
-	"sluice/cmd/proxy/internal/demo"
+	"sluice/cmd/proxy/demo"
 	"sluice/config"
-	"sluice/dns"
+	"sluice/daemon"
+	"sluice/daemon/assemble"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/dns"
 	"sluice/policy"
 	"sluice/stream"
+	"sluice/test/smtptest"
 )
 
 // A standIn is the program between a socket and a scripted server, with a

@@ -5,10 +5,10 @@ import (
 	"regexp"
 	"testing"
 
-	"sluice/internal/mail/cms"
-	"sluice/internal/testkit/hostile"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/cms"
 	"sluice/stream/mime"
+	"sluice/test/hostile"
+	"sluice/test/smtptest"
 )
 
 // namedFiles collects the attachments of messages.

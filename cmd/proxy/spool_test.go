@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // spoolMail: what one pod has learned about recipients outlasts all pods, and one pod delivers what another has

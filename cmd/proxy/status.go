@@ -11,11 +11,11 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"sluice/cmd/proxy/internal/daemon"
-	"sluice/internal/parse/secrets"
-	"sluice/internal/problem"
-	"sluice/internal/problem/summary"
-	"sluice/stream/wire"
+	"sluice/daemon"
+	"sluice/internal/secrets"
+	"sluice/mail/wire"
+	"sluice/policy/problem"
+	"sluice/tracking/stats/summary"
 )
 
 type siteStatusCommand struct {

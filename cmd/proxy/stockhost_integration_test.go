@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"sluice/cmd/proxy/internal/setup"
-	"sluice/internal/testkit/smtptest"
+	"sluice/cmd/proxy/setup"
+	"sluice/test/smtptest"
 )
 
 // A stockHost is mx.y.test, with Debian's Postfix as its package sets it up for an "Internet Site". It has namespaces of

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
+	"sluice/console/backend"
+	"sluice/test/smtptest"
 )
 
 // TestFolderStoreFails gives the program a small disk of its own, fills it, and makes it read-only.

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 func TestCountsOutliveTheProcess(t *testing.T) {

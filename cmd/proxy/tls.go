@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/cluster/acme"
-	"sluice/internal/mail/tlspolicy"
+	"sluice/stream/tls/acme"
+	"sluice/stream/tls/tlspolicy"
 )
 
 // tlsCommands are the commands below "sluice tls".

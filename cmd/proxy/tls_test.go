@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"sluice/config"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // makeTLSKey returns the name of a file with what "sluice tls key" prints.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // attachPDF returns a message with a text and a file of random octets, which follow from its size.

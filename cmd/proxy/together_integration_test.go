@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/problem"
-	"sluice/internal/testkit/smtptest"
+	"sluice/policy/problem"
+	"sluice/test/smtptest"
 )
 
 // peerRows are like togetherRows, but need an S3 or an LDAP server.

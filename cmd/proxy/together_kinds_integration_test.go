@@ -5,7 +5,7 @@ package main
 import (
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // This test has a file of its own, as .ci/test chooses by file what runs under the race detector. That would prove nothing

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // shareMTASTS shows that a new pod knows a policy whose TXT record has gone.

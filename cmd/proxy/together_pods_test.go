@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"sluice/cmd/proxy/internal/daemon"
-	"sluice/internal/problem"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
+	"sluice/console/backend"
+	"sluice/daemon"
+	"sluice/policy/problem"
+	"sluice/test/smtptest"
 )
 
 // together is three running programs in front of one server, for the rows of TestPodsTogether.

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/problem"
-	"sluice/internal/testkit/smtptest"
-	"sluice/internal/ui/backend"
+	"sluice/console/backend"
+	"sluice/policy/problem"
+	"sluice/test/smtptest"
 )
 
 type togetherRow struct {

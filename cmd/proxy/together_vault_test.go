@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // withVault starts further pods, which work together in the same way as g's and have a vault in one real S3 server.

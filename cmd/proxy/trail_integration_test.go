@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/tenant/audit"
-	"sluice/internal/testkit/proxytest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/config/tenant/audit"
+	"sluice/test/proxytest"
+	"sluice/test/smtptest"
 )
 
 // The recipe of the manual, with only its receiver and its program replaced.

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/cmd/proxy/internal/assemble"
 	"sluice/config"
+	"sluice/daemon/assemble"
 	"sluice/filter"
 	"sluice/filter/learned"
 	"sluice/filter/links"
-	"sluice/internal/parse/mailfile"
+	"sluice/mail/mailfile"
 )
 
 type trainCommand struct {

@@ -12,16 +12,16 @@ import (
 	"sync"
 	"time"
 
-	"sluice/cmd/proxy/internal/assemble"
-	"sluice/cmd/proxy/internal/scan"
-	"sluice/cmd/proxy/internal/site"
-	"sluice/internal/cluster/pace"
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/store/storemark"
-	"sluice/internal/vault"
-	"sluice/internal/vault/vaultaccess"
+	"sluice/cluster/store"
+	"sluice/cluster/store/storemark"
+	"sluice/daemon/assemble"
+	"sluice/daemon/scan"
+	"sluice/daemon/site"
+	"sluice/internal/pace"
 	"sluice/policy"
-	"sluice/store"
+	"sluice/policy/mailaddr"
+	"sluice/quarantine/vault"
+	"sluice/quarantine/vault/vaultaccess"
 )
 
 // vaultCommands are the commands below "sluice vault".

@@ -12,7 +12,7 @@ import (
 
 	"filippo.io/age"
 
-	"sluice/internal/vault"
+	"sluice/quarantine/vault"
 )
 
 // wantCommand runs a command, and checks its exit code and a part of each output.

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // Dovecot runs the manual's script, and stores the message in a Maildir.

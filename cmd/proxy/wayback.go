@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"slices"
 
-	"sluice/cmd/proxy/internal/setup"
-	"sluice/cmd/proxy/internal/site"
-	"sluice/internal/store/storemark"
-	"sluice/internal/vault"
+	"sluice/cluster/store/storemark"
+	"sluice/cmd/proxy/setup"
+	"sluice/daemon/site"
 	"sluice/quarantine"
+	"sluice/quarantine/vault"
 )
 
 func (c *setupCommand) takeWayBack(a *app) error {

@@ -2,7 +2,7 @@ package antivirus
 
 import (
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
+	"sluice/policy/catalog"
 )
 
 // Names of advisers' rules that the code refers to directly. The other names are made from the

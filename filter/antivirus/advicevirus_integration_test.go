@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 const (

@@ -40,8 +40,8 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
 	"sluice/policy"
+	"sluice/policy/catalog"
 )
 
 // Names of the rules that the module publishes.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/stream/conn"
+	"sluice/internal/conn"
 )
 
 const (

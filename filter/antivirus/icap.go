@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/stream/conn"
+	"sluice/internal/conn"
 )
 
 // An icap is an engine that is an ICAP service (RFC 3507). Content is sent as the body of an

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"sluice/stream/conn"
+	"sluice/internal/conn"
 )
 
 // A request is a RESPMOD request that is being sent.

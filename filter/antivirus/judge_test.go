@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"sluice/filter"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A judged is the result for a message that advisers have judged.

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"sluice/stream/conn"
+	"sluice/internal/conn"
 )
 
 const (

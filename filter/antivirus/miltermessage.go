@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
-	"sluice/internal/mail/headerline"
-	"sluice/internal/mail/mboxline"
+	"sluice/mail/headerline"
+	"sluice/mail/mboxline"
 )
 
 // maxMilterField is the most that a milter gets of a header field, in octets: 60 KiB. libmilter

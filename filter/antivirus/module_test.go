@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // engines returns settings with fakes as the engines a, b, c.

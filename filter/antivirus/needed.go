@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"sluice/filter"
+	"sluice/mail/unpack"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 // Limits up to which clamd finds parts by itself in a whole message, as observed with clamd 1.4,

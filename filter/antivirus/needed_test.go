@@ -13,10 +13,10 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/unpack"
 	"sluice/policy"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
+	"sluice/test/smtptest"
 )
 
 // A noter is an engine that records the content it gets.

@@ -14,7 +14,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // maxStream is StreamMaxLength of the tests' clamd: 3 MiB.

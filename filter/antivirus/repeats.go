@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
-	"sluice/internal/mail/dedup"
+	"sluice/mail/dedup"
 )
 
 // A missed deadline may be due to the engine's load, or to the message. It is due to the message if it happens at

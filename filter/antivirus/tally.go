@@ -2,8 +2,8 @@ package antivirus
 
 import (
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
 	"sluice/policy"
+	"sluice/policy/catalog"
 )
 
 // A tally counts the votes of the engines that look for malware. Advisers are not counted.

@@ -19,9 +19,9 @@ import (
 	"sync"
 
 	"sluice/filter"
+	"sluice/mail/unpack"
 	"sluice/policy"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 // A Module checks attachments by the List in each recipient's policy, or by DefaultList. If only

@@ -10,9 +10,9 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
+	"sluice/mail/unpack"
 	"sluice/policy"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 // A driven passes prepared parts to the module, as the chain would.

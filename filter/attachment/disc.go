@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"sluice/filter"
-	"sluice/stream/unpack"
+	"sluice/mail/unpack"
 )
 
 // The signature of a disc image is at 32 KiB, after the octets that are known when a part is

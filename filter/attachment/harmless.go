@@ -9,8 +9,8 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	"sluice/filter"
+	"sluice/mail/unpack"
 	"sluice/stream/mime"
-	"sluice/stream/unpack"
 )
 
 // hasNoExtension reports whether ext, the end of a canonical name of p, only looks like an extension.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"sluice/internal/parse/addrlist"
+	"sluice/mail/unpack"
 	"sluice/policy"
-	"sluice/stream/unpack"
+	"sluice/policy/addrlist"
 )
 
 // Settings change the default list.

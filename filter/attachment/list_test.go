@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/mail/unpack"
 	"sluice/policy"
-	"sluice/stream/unpack"
 )
 
 func TestParseListSaysWhatIsWrong(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"sluice/filter"
-	"sluice/stream/unpack"
+	"sluice/mail/unpack"
 )
 
 // attachedFile identifies the property by which a page of OneNote has an attached file, EmbeddedFileContainer in [MS-ONE].

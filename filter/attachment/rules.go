@@ -2,7 +2,7 @@ package attachment
 
 import (
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
+	"sluice/policy/catalog"
 )
 
 // Indexes of Rules.

@@ -22,9 +22,9 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/filter/auth/dkim"
 	"sluice/filter/sites"
-	"sluice/internal/cluster/deadline"
+	"sluice/internal/deadline"
+	"sluice/mail/dkim"
 	"sluice/policy"
 )
 

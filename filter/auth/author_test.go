@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"sluice/filter"
-	"sluice/internal/filter/sender"
-	"sluice/stream/wire"
+	"sluice/filter/sender"
+	"sluice/mail/wire"
 )
 
 // A From passes only if all mail programs show one domain. Each domain that one of them shows has its policy applied.

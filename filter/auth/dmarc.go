@@ -7,7 +7,7 @@ import (
 	"blitiri.com.ar/go/spf"
 
 	"sluice/filter"
-	"sluice/filter/auth/dkim"
+	"sluice/mail/dkim"
 )
 
 // A severity says what follows from DMARC for a message. Greater ones are worse.

@@ -10,10 +10,10 @@ import (
 
 	"sluice/cluster"
 	"sluice/filter"
-	"sluice/filter/auth/dkim"
 	"sluice/filter/filtertest"
-	"sluice/internal/filter/sender"
-	"sluice/stream/wire"
+	"sluice/filter/sender"
+	"sluice/mail/dkim"
+	"sluice/mail/wire"
 )
 
 // The hosts of town: the bank's, a stranger's, a host without a name, and a relay that is exempt.

@@ -4,8 +4,8 @@ import (
 	"blitiri.com.ar/go/spf"
 
 	"sluice/filter"
-	"sluice/filter/auth/dkim"
-	"sluice/internal/filter/sender"
+	"sluice/filter/sender"
+	"sluice/mail/dkim"
 )
 
 // Mail that a relay client sends to one of our own domains has passed no other server, so its address

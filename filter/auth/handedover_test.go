@@ -7,7 +7,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/filter/sender"
+	"sluice/filter/sender"
 	"sluice/policy"
 )
 

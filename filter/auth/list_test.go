@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/filter/auth/dkim"
 	"sluice/filter/filtertest"
-	"sluice/internal/filter/sender"
-	"sluice/stream/wire"
+	"sluice/filter/sender"
+	"sluice/mail/dkim"
+	"sluice/mail/wire"
 )
 
 // identified returns the sender of a message from a client for which SPF passes, and its Authentication-Results.

@@ -18,11 +18,11 @@ import (
 	"go.uber.org/goleak"
 
 	"sluice/filter"
-	"sluice/filter/auth/dkim"
 	"sluice/filter/filtertest"
-	"sluice/internal/filter/sender"
+	"sluice/filter/sender"
+	"sluice/mail/dkim"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"sluice/filter"
-	"sluice/filter/auth/dkim"
-	"sluice/internal/filter/sender"
+	"sluice/filter/sender"
+	"sluice/mail/dkim"
+	"sluice/mail/wire"
 	"sluice/stream/mime"
-	"sluice/stream/wire"
 )
 
 // signs are what shows that a list or a forwarder has passed a message on. A forger can imitate

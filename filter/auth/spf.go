@@ -11,9 +11,9 @@ import (
 	"blitiri.com.ar/go/spf"
 
 	"sluice/filter"
-	"sluice/filter/auth/dkim"
-	"sluice/internal/filter/sender"
-	"sluice/stream/wire"
+	"sluice/filter/sender"
+	"sluice/mail/dkim"
+	"sluice/mail/wire"
 )
 
 const methodSPF = "spf"

@@ -9,7 +9,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // others has the domains that the records below refer to.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"sluice/internal/mail/dnsname"
+	"sluice/mail/dnsname"
 )
 
 // mostNames is the largest number of names queried for a policy: 8 (RFC 9989 section 4.10).

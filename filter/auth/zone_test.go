@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"sluice/internal/mail/dnsname"
+	"sluice/mail/dnsname"
 )
 
 // A zone answers like DNS. Each line of its text has one record: "x.test TXT v=spf1 -all". The

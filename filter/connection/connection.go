@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/cluster/deadline"
-	"sluice/internal/filter/stage"
+	"sluice/filter/internal/stage"
+	"sluice/internal/deadline"
 	"sluice/policy"
 )
 

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/dns"
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/dns"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // newModule returns a module for the host mx.test that uses a name server with these records.

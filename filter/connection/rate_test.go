@@ -7,7 +7,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 func one(ip string, e Event) key { return key{e, netip.MustParsePrefix(ip)} }

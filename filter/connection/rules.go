@@ -2,7 +2,7 @@ package connection
 
 import (
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
+	"sluice/policy/catalog"
 )
 
 const (

@@ -5,10 +5,10 @@ import (
 	"net/netip"
 	"testing"
 
-	"sluice/dns"
 	"sluice/filter"
-	"sluice/internal/testkit/smtptest"
-	"sluice/stream/wire"
+	"sluice/mail/dns"
+	"sluice/mail/wire"
+	"sluice/test/smtptest"
 )
 
 // BenchmarkKnown measures the cost of 40 lists for a client whose answers are cached.

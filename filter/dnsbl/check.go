@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"sluice/filter"
-	"sluice/internal/cluster/deadline"
-	"sluice/internal/filter/stage"
+	"sluice/filter/internal/stage"
+	"sluice/internal/deadline"
 )
 
 // CheckSession queries lists about the sender's address and host name, and at HELO about the HELO

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/mail/dnsname"
+	"sluice/mail/dnsname"
 )
 
 // A code is an answer that a list can give, with its score.

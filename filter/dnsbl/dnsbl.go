@@ -30,8 +30,8 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
-	"sluice/internal/filter/catalog"
 	"sluice/policy"
+	"sluice/policy/catalog"
 )
 
 // A Resolver queries DNS. Errors are those of package dns.

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/dns"
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/dns"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 func score(s float64) *float64 { return &s }

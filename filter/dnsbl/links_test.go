@@ -7,9 +7,9 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/filter/tally"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/policy/tally"
 )
 
 // A letter is described by domains and hosts.

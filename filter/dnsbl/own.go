@@ -2,10 +2,10 @@ package dnsbl
 
 import (
 	"sluice/filter"
+	"sluice/filter/sender"
 	"sluice/filter/sites"
-	"sluice/internal/filter/sender"
-	"sluice/internal/filter/sharedhost"
-	"sluice/internal/mail/dnsname"
+	"sluice/filter/sites/sharedhost"
+	"sluice/mail/dnsname"
 )
 
 // findOwnSite returns the site that is every recipient's own, or "". Each answer that quotes a signature links to it, so

@@ -9,10 +9,10 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"sluice/filter"
-	"sluice/internal/cluster/deadline"
-	"sluice/internal/cluster/stack"
-	"sluice/internal/filter/tally"
+	"sluice/internal/deadline"
+	"sluice/internal/stack"
 	"sluice/policy"
+	"sluice/policy/tally"
 )
 
 var panics = metrics.GetOrCreateCounter("sluice_panics_total") // shared with other packages

@@ -6,9 +6,9 @@ import (
 	"context"
 
 	"sluice/filter"
-	"sluice/internal/filter/sender"
-	"sluice/internal/filter/tally"
+	"sluice/filter/sender"
 	"sluice/policy"
+	"sluice/policy/tally"
 	"sluice/stream/mime"
 )
 

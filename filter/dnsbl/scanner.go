@@ -8,9 +8,9 @@ import (
 	"sync"
 
 	"sluice/filter"
-	"sluice/internal/filter/sender"
-	"sluice/internal/filter/tally"
+	"sluice/filter/sender"
 	"sluice/policy"
+	"sluice/policy/tally"
 	"sluice/stream/mime"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/dns"
+	"sluice/mail/dns"
 )
 
 const (

@@ -15,11 +15,11 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/dns"
 	"sluice/filter"
-	"sluice/internal/cluster/deadline"
-	"sluice/internal/testkit/proxytest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/internal/deadline"
+	"sluice/mail/dns"
+	"sluice/test/proxytest"
+	"sluice/test/smtptest"
 )
 
 // A fake is a resolver whose lists behave differently, by zone.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"sluice/filter"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A sloppy module has one of the faults that this package must expose: it publishes a finding for

@@ -12,8 +12,8 @@ import (
 	"sluice/filter"
 	"sluice/filter/links"
 	"sluice/fingerprint"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // sentBy replaces the module that authenticates senders. It publishes its result at the end.

@@ -19,9 +19,9 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
-	identify "sluice/internal/filter/sender"
+	identify "sluice/filter/sender"
 	"sluice/policy"
+	"sluice/policy/catalog"
 )
 
 // A Memory records triplets for all pods. A *cluster.Peer is one.

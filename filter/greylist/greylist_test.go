@@ -11,8 +11,8 @@ import (
 	"sluice/cluster"
 	"sluice/filter"
 	"sluice/filter/greylist"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A world has a module with a memory, and a clock.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"sluice/filter"
-	identify "sluice/internal/filter/sender"
-	"sluice/internal/mail/dedup"
-	"sluice/stream/wire"
+	identify "sluice/filter/sender"
+	"sluice/mail/dedup"
+	"sluice/mail/wire"
 )
 
 // A sender identifies who sent a message, in the form that is recorded.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/internal/mail/dnsname"
+	"sluice/mail/dnsname"
 	"sluice/stream/mime"
 )
 

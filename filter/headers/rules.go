@@ -7,8 +7,8 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/mail/dnsname"
+	"sluice/mail/dnsname"
+	"sluice/policy/catalog"
 )
 
 // A rule is a row of catalog.Headers with its test. find reports whether a message breaks the rule, with a detail that

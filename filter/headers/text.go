@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"sluice/internal/mail/lookalike"
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
+	"sluice/mail/lookalike"
 	"sluice/stream/mime"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/filtertest"
 	"sluice/filter/sites"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // A finding about a recipient's address in the subject applies only to that recipient.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/internal/mail/lookalike"
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
+	"sluice/mail/lookalike"
 	"sluice/stream/mime"
 )
 

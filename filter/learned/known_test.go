@@ -6,7 +6,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/links"
-	"sluice/internal/filter/sender"
+	"sluice/filter/sender"
 )
 
 // A placer is a module that gives the sender of each message a standing.

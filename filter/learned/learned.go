@@ -10,7 +10,7 @@
 // fit the mail has no effect.
 //
 // The module alone never refuses or tags a message. It has no model of its own: the one that ships with the
-// program reads only text, and is in internal/filter/starter.
+// program reads only text, and is in filter/starter.
 package learned
 
 import (
@@ -20,9 +20,9 @@ import (
 	"sync"
 
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/sender"
+	"sluice/filter/sender"
 	"sluice/policy"
+	"sluice/policy/catalog"
 )
 
 const (

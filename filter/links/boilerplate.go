@@ -3,9 +3,9 @@ package links
 import (
 	"bytes"
 
+	"sluice/filter/internal/boilerplate"
 	"sluice/filter/internal/phrases"
 	sums "sluice/filter/internal/traits"
-	"sluice/internal/mail/boilerplate"
 )
 
 // largeFiles has the anchors that a program may have put in place of files. Only the whole message shows whether they count.

@@ -3,8 +3,8 @@ package links
 import (
 	"bytes"
 
-	"sluice/internal/parse/byteset"
-	"sluice/internal/parse/escaping"
+	"sluice/internal/byteset"
+	"sluice/internal/escaping"
 )
 
 // urlSize limits how much of an address is read: 32 KiB. An address inside 50 redirectors, each of

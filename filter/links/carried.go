@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"sluice/filter"
-	"sluice/internal/parse/escaping"
-	"sluice/stream/unpack"
+	"sluice/internal/escaping"
+	"sluice/mail/unpack"
 )
 
 // A page that people open as a file may contain a program or an archive outside the strings of its

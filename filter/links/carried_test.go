@@ -11,7 +11,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // aList writes octets as a list of numbers.

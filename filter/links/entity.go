@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"sluice/internal/parse/charref"
+	"sluice/filter/internal/charref"
 )
 
 // entitySize is the longest character reference that is decoded, in octets after the "&": 34, two

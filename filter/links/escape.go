@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"sluice/internal/parse/escaping"
-	"sluice/stream/unpack"
+	"sluice/internal/escaping"
+	"sluice/mail/unpack"
 )
 
 // A script may have a file in escapes instead of base64: \x4D\x5A, or %4D%5A for unescape().

@@ -3,7 +3,7 @@ package links
 import (
 	"unicode/utf8"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
 )
 
 // unseen replaces invisible characters in a finder's buffer.

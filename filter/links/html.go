@@ -3,7 +3,7 @@ package links
 import (
 	"bytes"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
 )
 
 // A state is the position of a tokenizer in the markup.

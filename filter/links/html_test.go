@@ -14,7 +14,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // openText returns a part with text for s.

@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"sluice/filter"
+	"sluice/filter/internal/pdftext"
 	"sluice/filter/internal/phrases"
 	"sluice/filter/sites"
-	"sluice/internal/parse/pdftext"
-	"sluice/stream/unpack"
+	"sluice/mail/unpack"
 )
 
 // longestInvoice is how much of a PDF is searched for text: 256 KiB.

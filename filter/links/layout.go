@@ -1,6 +1,6 @@
 package links
 
-import "sluice/internal/parse/byteset"
+import "sluice/internal/byteset"
 
 // Between two texts or links, a page has its layout: indentation, and tags of tables that it had before.
 // This file reads a whole run of those in one loop. They have no letters and no addresses, so the blanks

@@ -29,7 +29,7 @@ import (
 	"sluice/filter"
 	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
-	"sluice/internal/filter/visible"
+	"sluice/filter/visible"
 )
 
 // mostLinks is the largest number of different links that are published for a message: 500,

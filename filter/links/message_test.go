@@ -16,8 +16,8 @@ import (
 	"sluice/filter"
 	"sluice/filter/filtertest"
 	"sluice/filter/literal"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/test/smtptest"
 )
 
 // message puts content into a message of one part.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"sluice/internal/parse/css"
+	"sluice/filter/internal/css"
 )
 
 // A kind is a set of properties that a tag has by its name.

@@ -3,8 +3,8 @@ package links
 import (
 	"strings"
 
-	"sluice/internal/mail/gateway"
-	"sluice/internal/mail/redirect"
+	"sluice/filter/links/redirect"
+	"sluice/filter/sites/gateway"
 )
 
 // maxLayers is the depth down to which nested addresses are followed: 50.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/mail/dnsname"
-	"sluice/internal/mail/ipaddr"
+	"sluice/internal/ipaddr"
+	"sluice/mail/dnsname"
 )
 
 // isOwn reports whether a registered domain is the reader's own: that of a recipient, or a host inside his network.

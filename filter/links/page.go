@@ -12,12 +12,12 @@ import (
 	"unicode/utf8"
 
 	"sluice/filter"
+	"sluice/filter/internal/boilerplate"
+	"sluice/filter/internal/css"
+	vocabulary "sluice/filter/internal/markup"
 	sums "sluice/filter/internal/traits"
-	vocabulary "sluice/internal/filter/markup"
-	"sluice/internal/filter/visible"
-	"sluice/internal/mail/boilerplate"
-	"sluice/internal/parse/byteset"
-	"sluice/internal/parse/css"
+	"sluice/filter/visible"
+	"sluice/internal/byteset"
 )
 
 // anchorText is the longest anchor text that is examined: 512 octets. Longer text is no address.

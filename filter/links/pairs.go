@@ -6,9 +6,9 @@ import (
 
 	"sluice/filter/internal/phrases"
 	sums "sluice/filter/internal/traits"
+	"sluice/filter/sender"
 	"sluice/filter/sites"
-	"sluice/internal/filter/sender"
-	"sluice/internal/filter/tally"
+	"sluice/policy/tally"
 )
 
 // Some facts are common in honest mail, but seldom come together there. This file judges those of a message's links

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"regexp"
 
-	"sluice/internal/parse/escaping"
+	"sluice/internal/escaping"
 )
 
 // A page that comes as a file and asks for a password has no address that a reader or a list could check.

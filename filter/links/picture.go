@@ -3,8 +3,8 @@ package links
 import (
 	"bytes"
 
+	"sluice/filter/internal/css"
 	"sluice/filter/sites"
-	"sluice/internal/parse/css"
 )
 
 const (

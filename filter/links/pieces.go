@@ -3,8 +3,8 @@ package links
 import (
 	"bytes"
 
-	"sluice/internal/parse/escaping"
-	"sluice/stream/unpack"
+	"sluice/internal/escaping"
+	"sluice/mail/unpack"
 )
 
 // A script may put a file together from strings in several statements:

@@ -3,8 +3,8 @@ package links
 import (
 	"encoding/binary"
 
-	"sluice/internal/filter/visible"
-	"sluice/internal/parse/css"
+	"sluice/filter/internal/css"
+	"sluice/filter/visible"
 )
 
 // Templates write the same few tags again and again. A page remembers what each one did, and does that

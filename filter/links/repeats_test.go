@@ -14,9 +14,9 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	vocabulary "sluice/internal/filter/markup"
-	"sluice/internal/parse/css"
-	"sluice/internal/testkit/smtptest"
+	"sluice/filter/internal/css"
+	vocabulary "sluice/filter/internal/markup"
+	"sluice/test/smtptest"
 )
 
 // compose joins n random items of a list, in which "|" separates and N is a number.

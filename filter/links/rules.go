@@ -2,7 +2,7 @@ package links
 
 import (
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
+	"sluice/policy/catalog"
 )
 
 // Indexes of Rules.

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"strings"
 
+	"sluice/filter/internal/boilerplate"
 	"sluice/filter/internal/phrases"
 	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
-	"sluice/internal/mail/boilerplate"
 )
 
 // maySign reports whether the open anchor is one that people put below their letters: to a site's front page, a profile,

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/internal/parse/escaping"
-	"sluice/stream/unpack"
+	"sluice/internal/escaping"
+	"sluice/mail/unpack"
 )
 
 // literalSize is the shortest base64 in a script that is decoded: 1 KiB. Programs are longer; keys

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"sluice/internal/filter/visible"
-	"sluice/internal/parse/css"
+	"sluice/filter/internal/css"
+	"sluice/filter/visible"
 )
 
 // A styledTag collects the attributes of a tag that decide whether its text is seen.

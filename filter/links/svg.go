@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/internal/mail/redirect"
-	"sluice/internal/parse/escaping"
-	"sluice/stream/unpack"
+	"sluice/filter/links/redirect"
+	"sluice/internal/escaping"
+	"sluice/mail/unpack"
 )
 
 // Browsers treat a picture in SVG like a page, and run its scripts. Phishing uses that; few other

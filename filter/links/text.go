@@ -5,9 +5,9 @@ import (
 	"regexp"
 	"unicode/utf8"
 
-	"sluice/internal/mail/dnsname"
-	"sluice/internal/mail/redirect"
-	"sluice/internal/parse/byteset"
+	"sluice/filter/links/redirect"
+	"sluice/internal/byteset"
+	"sluice/mail/dnsname"
 )
 
 // blockSize is the amount of text that a finder collects before it searches: 16 KiB, so that

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/filter/filtertest"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 func TestText(t *testing.T) {

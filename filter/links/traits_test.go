@@ -8,7 +8,7 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // What the links of a message look like together. All are from example.com.

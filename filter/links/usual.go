@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
 )
 
 // Nearly all markup has one form: <name name="value" …>. This file reads that form a tag at a time. At

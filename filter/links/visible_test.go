@@ -11,8 +11,8 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/filtertest"
-	"sluice/internal/filter/visible"
-	"sluice/internal/parse/css"
+	"sluice/filter/internal/css"
+	"sluice/filter/visible"
 )
 
 func collectVisible(ch *filter.Channel, into *[]byte) {

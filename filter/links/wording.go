@@ -6,8 +6,8 @@ import (
 	"sluice/filter/internal/phrases"
 	sums "sluice/filter/internal/traits"
 	"sluice/filter/sites"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/tally"
+	"sluice/policy/catalog"
+	"sluice/policy/tally"
 )
 
 // stockPhrases has the rule for each kind of phrases, the points that it needs, those that

@@ -13,8 +13,8 @@ import (
 	"sync"
 
 	"sluice/filter"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
+	"sluice/policy/catalog"
 )
 
 // Names of the rules.

@@ -18,11 +18,11 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/filter/internal/stage"
+	"sluice/filter/sender"
 	"sluice/filter/sites"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/sender"
-	"sluice/internal/filter/stage"
 	"sluice/policy"
+	"sluice/policy/catalog"
 )
 
 // A Memory has the counts of all pods. A *cluster.Peer is one.

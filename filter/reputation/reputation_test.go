@@ -17,8 +17,8 @@ import (
 	"sluice/cluster"
 	"sluice/filter"
 	"sluice/filter/reputation"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A world has a module with a memory, and a clock.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"sluice/filter"
-	"sluice/internal/filter/sender"
+	"sluice/filter/sender"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"sluice/filter"
-	"sluice/internal/filter/sender"
-	"sluice/internal/testkit/released"
-	"sluice/stream/wire"
+	"sluice/filter/sender"
+	"sluice/mail/wire"
+	"sluice/test/released"
 )
 
 // A site is a world with the modules that say who sent a message, and whether he is known.

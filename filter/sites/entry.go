@@ -7,9 +7,9 @@ import (
 	"golang.org/x/net/publicsuffix"
 	"golang.org/x/text/unicode/norm"
 
-	"sluice/internal/parse/addrlist"
-	"sluice/internal/parse/textfile"
+	"sluice/internal/textfile"
 	"sluice/policy"
+	"sluice/policy/addrlist"
 )
 
 // Add adds one entry, in the form of a line of sites.txt. Duplicates are ignored.

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"sluice/internal/parse/textfile"
+	"sluice/internal/textfile"
 	"sluice/policy"
 )
 

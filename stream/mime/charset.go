@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
 )
 
 // A charset is a character set and how to decode it.

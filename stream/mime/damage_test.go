@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/hostile"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
+	"sluice/test/hostile"
 )
 
 // A damaged is a message with files, and the changes that were made to its structure.

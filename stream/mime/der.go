@@ -3,7 +3,7 @@ package mime
 import (
 	"math"
 
-	"sluice/internal/mail/cms"
+	"sluice/mail/cms"
 )
 
 // A der finds the content of a PKCS #7 or CMS object (RFC 5652) and emits it: the mail inside an

@@ -3,7 +3,7 @@ package mime
 import (
 	"bytes"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
 )
 
 // An embedded finds files that are encoded inside text, as old mail programs sent them and lenient

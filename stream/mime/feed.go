@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
 )
 
 // lineKeep is how much of a line is parsed as one piece: 2 KiB, twice the longest boundary. The

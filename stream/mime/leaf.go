@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/mail/cms"
+	"sluice/mail/cms"
 )
 
 // A leaf is content that is being read: that of a Leaf, or of a container in a transfer encoding.

@@ -3,7 +3,7 @@ package mime
 import (
 	"bytes"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
 )
 
 var mailboxSigns = byteset.Of(`"(<,;:`)

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"math/bits"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
 )
 
 // A qp decodes quoted-printable (RFC 2045 section 6.7) as tolerantly as mail programs do: hex

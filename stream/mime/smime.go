@@ -8,8 +8,8 @@ import (
 	"hash/adler32"
 	"io"
 
-	"sluice/internal/mail/cms"
-	"sluice/stream/unpack/inflate"
+	"sluice/mail/cms"
+	"sluice/mail/unpack/inflate"
 )
 
 // signedContent handles the content of a PKCS #7 object: a file if the part is named after one, or else

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
 )
 
 // parseStrictly returns the parameters of an unfolded field as programs have them that keep to the grammar: a

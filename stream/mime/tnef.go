@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"sluice/stream/unpack/lzfu"
+	"sluice/mail/unpack/lzfu"
 )
 
 // A tnef parses a TNEF stream (MS-OXTNEF), the format in which Outlook and Exchange send messages

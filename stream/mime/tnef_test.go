@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/stream/unpack/lzfu"
+	"sluice/mail/unpack/lzfu"
 )
 
 // A tnefContent is a file with its content.

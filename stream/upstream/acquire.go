@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
-	"sluice/internal/cluster/pace"
+	"sluice/internal/conn"
+	"sluice/internal/pace"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/conn"
-	"sluice/stream/wire"
 )
 
 // A request says for whom a session is needed, and how long to wait for it.

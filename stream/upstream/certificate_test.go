@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 // A server that asks for a client certificate gets the route's. In TLS 1.3 it only refuses the

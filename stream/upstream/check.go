@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
-	"sluice/dns"
-	"sluice/internal/mail/roots"
+	"sluice/mail/dns"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/stream/tls/roots"
 )
 
 // A CheckResult is what Check found at one server of a route.

@@ -16,10 +16,10 @@ import (
 
 	"github.com/pires/go-proxyproto"
 
-	"sluice/internal/mail/proxyheader"
+	"sluice/internal/conn"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/conn"
-	"sluice/stream/wire"
+	"sluice/stream/upstream/proxyheader"
 )
 
 // A Client is the SMTP client that sent us the mail. A route may pass its identity on to the

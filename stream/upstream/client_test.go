@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"testing"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // clientAt returns a client with this address and a name to match.

@@ -5,9 +5,9 @@ import (
 	"crypto/tls"
 	"errors"
 
-	"sluice/dns"
-	"sluice/internal/mail/dane"
+	"sluice/mail/dns"
 	"sluice/policy"
+	"sluice/stream/tls/dane"
 )
 
 var (

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/dns"
-	"sluice/internal/mail/dane"
+	"sluice/mail/dns"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/stream/tls/dane"
 )
 
 func tlsa(usage, selector, matching uint8, data string) dns.TLSA {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A Delivery sends messages to a server of a route, one after the other. If the session

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // do performs one step of a delivery and returns the result:

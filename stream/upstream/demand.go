@@ -8,12 +8,12 @@ import (
 	"errors"
 	"slices"
 
-	"sluice/dns"
-	"sluice/internal/mail/dane"
-	"sluice/internal/mail/roots"
-	"sluice/internal/outgoing/mtasts"
+	"sluice/mail/dns"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/stream/tls/dane"
+	"sluice/stream/tls/mtasts"
+	"sluice/stream/tls/roots"
 )
 
 // tlsEncrypt demands STARTTLS with any certificate. That is due to a host whose TLSA records are all

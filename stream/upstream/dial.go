@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/mail/hosted"
+	"sluice/internal/conn"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/conn"
-	"sluice/stream/wire"
+	"sluice/stream/upstream/hosted"
 )
 
 // distrustSpan is how long a host is not used after octets followed its reply to

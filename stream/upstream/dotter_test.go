@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // octetsFor is the reference for a dotter.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 var (

@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"syscall"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A serverError says with which remote server no session could be opened. Its text, which may be logged, has no name.

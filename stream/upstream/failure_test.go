@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // startPublic starts s as the MX host mx.NAME at an address that counts as public. The dialer leads it to loopback.

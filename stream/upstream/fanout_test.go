@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 // No server answers RCPT or the end of data before all have got theirs.

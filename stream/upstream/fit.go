@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // lacks reports whether all of the servers were asked within the last hour and none

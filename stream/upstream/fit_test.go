@@ -3,8 +3,8 @@ package upstream
 import (
 	"testing"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A missing extension causes a 5xx only if all servers of the recipient are known to lack it, and

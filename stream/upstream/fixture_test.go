@@ -17,10 +17,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/internal/conn"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/conn"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 // A scriptedServer plays one script for each connection, in order. It closes further connections at

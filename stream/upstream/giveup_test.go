@@ -6,9 +6,9 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 func TestGivingUpIsNoFailedDial(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // greet does everything that precedes MAIL on a new connection: PROXY, TLS, EHLO, XCLIENT and AUTH.

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sluice/internal/conn"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/conn"
-	"sluice/stream/wire"
 )
 
 const (

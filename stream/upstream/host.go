@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"sluice/internal/conn"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/conn"
-	"sluice/stream/wire"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // idleSession returns a session without a socket, for code that does not use it.

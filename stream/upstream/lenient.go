@@ -3,7 +3,7 @@ package upstream
 import (
 	"bytes"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // parseReply is wire.ParseReply for the site's own server, which its admin can mend, and lenient with all others.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
+	"sluice/test/smtptest"
 )
 
 func TestParseLeniently(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // Servers limit the connections of one client and the messages of one session, and hardly any announces

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"sluice/stream/conn"
+	"sluice/internal/conn"
 )
 
 // dialPatience is how long a client waits for a new connection before it also accepts a

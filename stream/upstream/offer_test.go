@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 func TestOffer(t *testing.T) {

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"sluice/dns"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/dns"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 // A virtual is a Relay with servers at the end of pipes, for virtual time. The domain x.HOST.test has

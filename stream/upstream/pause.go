@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // Between RCPT and the message a Delivery is paused: it waits for its client, who may take minutes. If the

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // A real Unbound validates zones that ldns has signed, and a real Postfix is the MX of all of them.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A steadySink is a server that accepts everything without allocating. It can close sessions after

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // Reach opens a session to every server of a route, whatever their breakers say, and closes it again. It returns

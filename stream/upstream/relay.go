@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sluice/dns"
-	"sluice/internal/outgoing/mtasts"
+	"sluice/mail/dns"
 	"sluice/policy"
+	"sluice/stream/tls/mtasts"
 )
 
 const (

@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"sluice/dns"
-	"sluice/internal/testkit/smtptest"
+	"sluice/mail/dns"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/test/smtptest"
 )
 
 // An outside is a Relay with a name server and servers of other domains. Their addresses in the DNS are

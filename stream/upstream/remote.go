@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"sluice/dns"
-	"sluice/internal/mail/dnsname"
-	"sluice/internal/outgoing/mtasts"
+	"sluice/mail/dns"
+	"sluice/mail/dnsname"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/stream/tls/mtasts"
 )
 
 // A relayResolver looks up what outgoing mail needs. *dns.Resolver is one, and documents the methods.

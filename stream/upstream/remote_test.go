@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/internal/mail/dane"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/stream/tls/dane"
+	"sluice/test/smtptest"
 )
 
 func TestRemoteServers(t *testing.T) {

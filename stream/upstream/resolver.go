@@ -6,7 +6,7 @@ import (
 	"net"
 	"net/netip"
 
-	"sluice/dns"
+	"sluice/mail/dns"
 )
 
 // A Resolver looks up what routes need from the DNS. *dns.Resolver is one, and documents

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // An MX host that greets but takes no mail would get every attempt. So if it defers all recipients or the message,

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sluice/stream/conn"
-	"sluice/stream/wire"
+	"sluice/internal/conn"
+	"sluice/mail/wire"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 func TestTransactionAndReuse(t *testing.T) {

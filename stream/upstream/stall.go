@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/stream/wire"
+	"sluice/mail/wire"
 )
 
 // A server that takes recipients and then stalls would hold a client's connections just as a mute one

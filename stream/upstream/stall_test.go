@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/testkit/smtptest"
-	"sluice/stream/wire"
+	"sluice/mail/wire"
+	"sluice/test/smtptest"
 )
 
 // A client with 20 connections has 60 messages for a server that takes recipients and then stalls.

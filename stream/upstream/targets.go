@@ -12,9 +12,9 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"sluice/dns"
+	"sluice/mail/dns"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 const (

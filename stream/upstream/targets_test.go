@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"sluice/dns"
+	"sluice/mail/dns"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
 )
 
 // A zone is a Resolver that answers from tables.

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"sluice/internal/conn"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/conn"
-	"sluice/stream/wire"
 )
 
 // tlsSessions is the largest number of tickets that a pool keeps for resumption: eight, as one name

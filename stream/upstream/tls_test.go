@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/mail/dane"
-	"sluice/internal/testkit/smtptest"
 	"sluice/policy"
+	"sluice/stream/tls/dane"
+	"sluice/test/smtptest"
 )
 
 // picky makes s fail on a ClientHello with a post-quantum key.

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
-	"sluice/internal/mail/bounce"
-	"sluice/stream/conn"
-	"sluice/stream/wire"
+	"sluice/internal/conn"
+	"sluice/mail/bounce"
+	"sluice/mail/wire"
 )
 
 // envelope opens a transaction. It sends RSET if the session was used, MAIL, and RCPT for

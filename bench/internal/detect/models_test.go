@@ -13,9 +13,9 @@ import (
 	"sluice/bench/internal/models"
 	"sluice/bench/internal/report"
 	"sluice/bench/internal/testmail"
-	"sluice/internal/filter/learning/background"
-	"sluice/internal/filter/starter"
-	"sluice/internal/testkit/smtptest"
+	"sluice/filter/learning/background"
+	"sluice/filter/starter"
+	"sluice/test/smtptest"
 )
 
 func TestDetectUsesNoModelThatKnowsTheMail(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 	"sluice/bench/internal/lab"
 	"sluice/bench/internal/testmail"
-	"sluice/internal/testkit/smtptest"
+	"sluice/test/smtptest"
 )
 
 // All messages are of one domain and one client, so the second shows whether rspamd answers from a cache.

@@ -5,12 +5,12 @@ import (
 	"maps"
 	"slices"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/vault"
 	"sluice/policy"
+	"sluice/policy/tenure"
 	"sluice/quarantine"
-	"sluice/settings"
+	"sluice/quarantine/vault"
 )
 
 // A reading needs no record only if the message is filed under the reader's own mailbox, and came while that was his.

@@ -8,13 +8,13 @@ import (
 	"slices"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/vault"
-	"sluice/internal/vault/vaultaccess"
 	"sluice/policy"
+	"sluice/policy/tenure"
 	"sluice/quarantine"
-	"sluice/settings"
+	"sluice/quarantine/vault"
+	"sluice/quarantine/vault/vaultaccess"
 )
 
 const (

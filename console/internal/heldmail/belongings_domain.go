@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"sluice/console/internal/web"
-	"sluice/internal/vault"
 	"sluice/policy"
+	"sluice/quarantine/vault"
 )
 
 // FindBelongingsAt is FindBelongings for all addresses of a domain that have records or mail, even if their Belongings

@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"slices"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/ui/account"
+	"sluice/policy/catalog"
 	"sluice/quarantine"
-	"sluice/settings"
+	"sluice/tracking/explain"
 )
 
 // Treat carries out the visitor's decision about a held message, which it returns. A person who may
@@ -107,7 +107,7 @@ func (c *Pages) lacksWarning(q *web.Call, h quarantine.Held, o quarantine.Option
 		return true
 	}
 	isWarned := slices.Contains(q.PostForm["warned"], NameWarning(h)) || q.URL.Query().Get("warned") == NameWarning(h)
-	return !isWarned && (IsFlagged(h) || account.WarnsOfReport(h.Reason))
+	return !isWarned && (IsFlagged(h) || explain.WarnsOfReport(h.Reason))
 }
 
 // NotSaved returns what to tell somebody whose decision was not saved, because the message could not

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/vault/vaultaccess"
+	"sluice/policy/mailaddr"
+	"sluice/policy/tenure"
+	"sluice/quarantine/vault/vaultaccess"
 	"sluice/tracking"
 )
 

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/vault"
-	"sluice/internal/vault/vaultaccess"
+	"sluice/filter/reports/reported"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/tenure"
+	"sluice/quarantine/vault"
+	"sluice/quarantine/vault/vaultaccess"
 	"sluice/tracking"
 )
 

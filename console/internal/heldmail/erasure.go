@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
-	"sluice/internal/vault"
-	"sluice/internal/vault/vaultaccess"
+	"sluice/filter/reports/reported"
+	"sluice/quarantine/vault"
+	"sluice/quarantine/vault/vaultaccess"
 )
 
 // An Erasure is the page that erases a person's stored mail or passes it on, and its result.

@@ -9,19 +9,19 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/audit"
 	"sluice/console/internal/web"
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/mail/outline"
-	"sluice/internal/stats"
-	"sluice/internal/tenant/audit"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/vault"
-	"sluice/internal/vault/vaultaccess"
+	"sluice/mail/wire"
 	"sluice/policy"
+	"sluice/policy/mailaddr"
+	"sluice/policy/tenure"
 	"sluice/quarantine"
-	"sluice/settings"
-	"sluice/stream/wire"
+	"sluice/quarantine/outline"
+	"sluice/quarantine/vault"
+	"sluice/quarantine/vault/vaultaccess"
 	"sluice/tracking"
+	"sluice/tracking/stats"
 )
 
 // A Mail is the held mail that one person may see, with the vault's copies and waiting mail.

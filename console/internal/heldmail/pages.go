@@ -3,9 +3,9 @@ package heldmail
 import (
 	"embed"
 
+	"sluice/console/backend"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/quarantine"
 )
 

@@ -6,11 +6,10 @@ import (
 	"net/http"
 	"slices"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/quarantine"
-	"sluice/settings"
 )
 
 // A link in a digest works without a sign-in, because whoever has it can read the mailbox anyway.
@@ -22,8 +21,8 @@ type releasePage struct {
 	Decided
 	token string
 	// Chosen is the action of the link. Offered are those that are possible for Held, with Chosen first if it is one.
-	Chosen  backend.LinkAction
-	Offered []backend.LinkAction
+	Chosen  quarantine.LinkAction
+	Offered []quarantine.LinkAction
 	// Press makes app.js press the first button. It is set if a person has opened the link, on a device
 	// that has used a link for this mailbox before.
 	Press  bool
@@ -31,7 +30,7 @@ type releasePage struct {
 }
 
 // LinkActions are in the order of their buttons.
-var LinkActions = []backend.LinkAction{backend.Deliver, backend.AllowAndDeliver, backend.Allow, backend.Block}
+var LinkActions = []quarantine.LinkAction{quarantine.Deliver, quarantine.AllowAndDeliver, quarantine.Allow, quarantine.Block}
 
 var errUnlisted = &web.Failure{Status: http.StatusConflict, Text: "Its sender could not be put on the list. Nothing was changed."}
 
@@ -39,7 +38,7 @@ var errUnlisted = &web.Failure{Status: http.StatusConflict, Text: "Its sender co
 func (p *releasePage) Reader() string { return p.Mailbox }
 
 // PathTo returns the path to which the button of an action posts.
-func (p *releasePage) PathTo(a backend.LinkAction) string { return a.Path(p.token) }
+func (p *releasePage) PathTo(a quarantine.LinkAction) string { return a.Path(p.token) }
 
 // IsPossible reports whether the page has a button for the action of its link.
 func (p *releasePage) IsPossible() bool { return slices.Contains(p.Offered, p.Chosen) }
@@ -60,7 +59,7 @@ func (v *view) ReplyToRequest(h quarantine.Held) string {
 }
 
 // Offers reports whether a link's page has a button for an action and a message.
-func (v *view) Offers(h quarantine.Held, a backend.LinkAction) bool {
+func (v *view) Offers(h quarantine.Held, a quarantine.LinkAction) bool {
 	return v.pages.offers(v.Data.(*releasePage).Link, h, a)
 }
 
@@ -69,20 +68,20 @@ func (v *view) ListNotes(h quarantine.Held) []string {
 	return h.ListNotes(v.pages.MailFor(nil).Entries(h))
 }
 
-func (c *Pages) offers(link quarantine.Link, h quarantine.Held, a backend.LinkAction) bool {
+func (c *Pages) offers(link quarantine.Link, h quarantine.Held, a quarantine.LinkAction) bool {
 	switch {
-	case h.ID == "", h.State != quarantine.Waiting && (a == backend.Deliver || a == backend.AllowAndDeliver):
+	case h.ID == "", h.State != quarantine.Waiting && (a == quarantine.Deliver || a == quarantine.AllowAndDeliver):
 		return false
-	case a == backend.Deliver:
+	case a == quarantine.Deliver:
 		return true
 	}
 	return c.senderEntry(h, a) != "" && c.rights.May(holderOf(link), link.Mailbox, web.ListsRight)
 }
 
 // senderEntry returns the list entry with which an action allows or blocks a message's sender. "": none would work.
-func (c *Pages) senderEntry(h quarantine.Held, a backend.LinkAction) string {
+func (c *Pages) senderEntry(h quarantine.Held, a quarantine.LinkAction) string {
 	allow, block := c.MailFor(nil).Entries(h)
-	if a == backend.Block {
+	if a == quarantine.Block {
 		return block
 	}
 	return allow
@@ -97,7 +96,7 @@ func (c *Pages) askRelease(q *web.Call) (any, error) {
 	}
 	mayPress := c.addButtons(page)
 	// Whoever can only ask for the message must read that first.
-	asks := (page.Chosen == backend.Deliver || page.Chosen == backend.AllowAndDeliver) && c.Asks(holderOf(page.Link), page.Held)
+	asks := (page.Chosen == quarantine.Deliver || page.Chosen == quarantine.AllowAndDeliver) && c.Asks(holderOf(page.Link), page.Held)
 	page.Press = mayPress && q.Method == "GET" && q.Header.Get("Sec-Purpose") == "" && !q.URL.Query().Has("language") &&
 		page.IsPossible() && !asks && c.sessions.KnowsDevice(q.Request, page.Mailbox)
 	return page, nil
@@ -105,7 +104,7 @@ func (c *Pages) askRelease(q *web.Call) (any, error) {
 
 // addButtons sets what a page offers for its message, and reports whether the first is what the person has tapped.
 func (c *Pages) addButtons(page *releasePage) (isTapped bool) {
-	isTapped = page.choose(c.offers(page.Link, page.Held, backend.Block))
+	isTapped = page.choose(c.offers(page.Link, page.Held, quarantine.Block))
 	for _, a := range LinkActions {
 		switch {
 		case !c.offers(page.Link, page.Held, a):
@@ -124,13 +123,13 @@ func (p *releasePage) choose(mayBlock bool) (isTapped bool) {
 	tapped := p.Chosen
 	switch {
 	case p.Warns() && mayBlock:
-		p.Chosen = backend.Block
+		p.Chosen = quarantine.Block
 	case p.Warns():
-		p.Chosen = backend.Review
-	case tapped == backend.Review:
-		p.Chosen = backend.Deliver
-	case tapped == backend.AllowAndDeliver && p.Held.State == quarantine.Released:
-		p.Chosen = backend.Allow
+		p.Chosen = quarantine.Review
+	case tapped == quarantine.Review:
+		p.Chosen = quarantine.Deliver
+	case tapped == quarantine.AllowAndDeliver && p.Held.State == quarantine.Released:
+		p.Chosen = quarantine.Allow
 		return true
 	}
 	return p.Chosen == tapped
@@ -146,8 +145,8 @@ func holderOf(l quarantine.Link) *web.Person {
 }
 
 func (c *Pages) openLink(q *web.Call) (page *releasePage, err error) {
-	page = &releasePage{token: q.PathValue("link"), Chosen: backend.LinkAction(q.PathValue("act"))}
-	if !slices.Contains(LinkActions, page.Chosen) && (page.Chosen != backend.Review || q.Method == http.MethodPost) {
+	page = &releasePage{token: q.PathValue("link"), Chosen: quarantine.LinkAction(q.PathValue("act"))}
+	if !slices.Contains(LinkActions, page.Chosen) && (page.Chosen != quarantine.Review || q.Method == http.MethodPost) {
 		return nil, web.ErrOldLink
 	}
 	page.Link, err = c.MailFor(nil).open(q.Context(), page.token)
@@ -181,9 +180,9 @@ func (c *Pages) doRelease(q *web.Call) (any, error) {
 	}
 	switch { // pages of earlier versions have the action in a field
 	case q.Form("block") != "":
-		page.Chosen = backend.Block
-	case q.Form("allow") != "" && page.Chosen == backend.Deliver:
-		page.Chosen = backend.AllowAndDeliver
+		page.Chosen = quarantine.Block
+	case q.Form("allow") != "" && page.Chosen == quarantine.Deliver:
+		page.Chosen = quarantine.AllowAndDeliver
 	}
 	held := page.Held
 	if other := q.Form("id"); other != "" { // another message of the same digest
@@ -194,7 +193,7 @@ func (c *Pages) doRelease(q *web.Call) (any, error) {
 		return nil, c.NotSaved(ErrMaybeHeld)
 	case held.ID == "":
 		return nil, ErrNotHeld
-	case page.Chosen == backend.Allow, page.Chosen == backend.Block:
+	case page.Chosen == quarantine.Allow, page.Chosen == quarantine.Block:
 		err = c.listSender(q, page, held)
 	default:
 		err = c.releaseByLink(q, page, held)
@@ -213,7 +212,7 @@ func (c *Pages) doRelease(q *web.Call) (any, error) {
 
 // releaseByLink releases a message, or asks for it.
 func (c *Pages) releaseByLink(q *web.Call, page *releasePage, held quarantine.Held) error {
-	now, answer, err := c.Treat(q, page.Mailbox, held.ID, settings.Release, quarantine.Options{Allow: page.Chosen == backend.AllowAndDeliver})
+	now, answer, err := c.Treat(q, page.Mailbox, held.ID, settings.Release, quarantine.Options{Allow: page.Chosen == quarantine.AllowAndDeliver})
 	if errors.Is(err, ErrUnwarned) {
 		c.showWarning(q, page, now)
 	}
@@ -239,12 +238,12 @@ func (c *Pages) listSender(q *web.Call, page *releasePage, held quarantine.Held)
 	if answer.Entry == "" {
 		return errUnlisted
 	}
-	if page.Chosen == backend.Allow && c.lacksWarning(q, held, quarantine.Options{}) { // the entry would release mail that waits with its sender
+	if page.Chosen == quarantine.Allow && c.lacksWarning(q, held, quarantine.Options{}) { // the entry would release mail that waits with its sender
 		c.showWarning(q, page, held)
 		return ErrUnwarned
 	}
 	act, add := settings.Allow, web.Listing{Allow: []string{answer.Entry}}
-	if page.Chosen == backend.Block {
+	if page.Chosen == quarantine.Block {
 		act, add = settings.Block, web.Listing{Block: add.Allow}
 	}
 	if err := c.gate.Save(q, web.ListChanges(page.Mailbox, add, web.Listing{})); err != nil {

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/vault"
 	"sluice/quarantine"
-	"sluice/settings"
+	"sluice/quarantine/vault"
 	"sluice/tracking"
 )
 

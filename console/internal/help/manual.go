@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"sluice/console/internal/web"
-	"sluice/internal/ui/manual"
-	"sluice/internal/ui/manual/markdown"
+	"sluice/internal/manual"
+	"sluice/internal/manual/markdown"
 )
 
 // A manualPage is a page of the manual, rendered.

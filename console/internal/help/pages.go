@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"sluice/console/internal/web"
-	"sluice/internal/ui/manual"
-	"sluice/internal/ui/manual/search"
+	"sluice/internal/manual"
+	"sluice/internal/manual/search"
 )
 
 // Pages serves the manual.

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"sluice/console/internal/web"
-	"sluice/internal/ui/manual/search"
+	"sluice/internal/manual/search"
 )
 
 const (

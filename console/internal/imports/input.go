@@ -10,10 +10,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"sluice/config/tenant/mailboxes"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/addrlist"
-	"sluice/internal/parse/textfile"
-	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/textfile"
+	"sluice/policy/addrlist"
 )
 
 const (

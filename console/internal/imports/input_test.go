@@ -12,11 +12,11 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/config/tenant/audit"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/addrlist"
-	"sluice/internal/tenant/audit"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
+	"sluice/policy/addrlist"
 )
 
 func TestPackedImportWaitsForItsTurn(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"sluice/console/internal/web"
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/parse/addrlist"
-	"sluice/internal/parse/textfile"
+	"sluice/internal/textfile"
 	"sluice/policy"
+	"sluice/policy/addrlist"
+	"sluice/policy/mailaddr"
 	"sluice/tracking"
 )
 

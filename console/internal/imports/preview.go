@@ -9,9 +9,9 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/addrlist"
-	"sluice/settings"
+	"sluice/policy/addrlist"
 )
 
 // Senders, mailboxes and aliases are imported in the same two steps. The form of their page leads to a preview, which

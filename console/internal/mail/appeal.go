@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
-	"sluice/internal/ui/backend"
+	"sluice/filter/reports/reported"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"sluice/console/internal/web"
-	"sluice/internal/mail/retries"
 	"sluice/tracking"
+	"sluice/tracking/retries"
 )
 
 // The history has a record of each attempt. Of those that a search finds, whatever their verdicts, a list shows the last

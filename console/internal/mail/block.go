@@ -4,11 +4,11 @@ import (
 	"net/http"
 	"slices"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/remedy"
 	"sluice/policy"
 	"sluice/quarantine"
-	"sluice/settings"
+	"sluice/tracking/remedy"
 )
 
 // The reaches of a block, beyond the recipients of a message.

@@ -10,10 +10,10 @@ import (
 
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/mailquery"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 	"sluice/policy"
 	"sluice/tracking"
+	"sluice/tracking/mailquery"
 )
 
 // Wrong verdicts are mostly near a threshold. The closest calls are the messages whose scores are nearest to one, on both sides.

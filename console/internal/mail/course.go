@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/mail/retries"
 	"sluice/policy"
 	"sluice/tracking"
+	"sluice/tracking/retries"
 )
 
 // A course has the attempts of a message, as far as its visitor may see them and pods answer.

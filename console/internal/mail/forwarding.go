@@ -1,10 +1,10 @@
 package mail
 
 import (
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 const forwardingPath = "/forwarding"

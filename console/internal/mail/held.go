@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/config/settings"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/mail/outline"
-	"sluice/internal/parse/mailquery"
+	"sluice/policy/mailaddr"
 	"sluice/quarantine"
-	"sluice/settings"
+	"sluice/quarantine/outline"
+	"sluice/tracking/mailquery"
 )
 
 // A HeldPage is a list of held mail, copies or waiting mail, the newest first.

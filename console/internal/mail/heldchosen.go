@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"strings"
 
+	"sluice/config/settings"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
 	"sluice/quarantine"
-	"sluice/settings"
 )
 
 // A selection is a decision about many held messages.

@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/mail/fieldtext"
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/parse/mailquery"
-	"sluice/internal/parse/textfile"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
+	"sluice/internal/textfile"
+	"sluice/mail/fieldtext"
+	"sluice/policy/mailaddr"
 	"sluice/tracking"
+	"sluice/tracking/mailquery"
 )
 
 // A Message is the outcome of one transaction, as lists show it.

@@ -8,11 +8,11 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/ui/remedy"
 	"sluice/policy"
+	"sluice/policy/catalog"
 	"sluice/quarantine"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 // A messageView is one message in any of its three places: the pane beside the table has the field table, the page of a

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/config/settings"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/remedy"
 	"sluice/quarantine"
-	"sluice/settings"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 // An action is one form in the view of a message, with all that has to be seen beside its buttons. Its texts are in the

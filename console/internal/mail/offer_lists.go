@@ -4,10 +4,10 @@ import (
 	"net/url"
 	"slices"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/remedy"
 	"sluice/quarantine"
-	"sluice/settings"
+	"sluice/tracking/remedy"
 )
 
 // These are the actions that put a message's sender on a list.

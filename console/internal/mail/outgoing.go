@@ -8,7 +8,7 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/catalog"
+	"sluice/policy/catalog"
 	"sluice/tracking"
 )
 

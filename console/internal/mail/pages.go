@@ -3,11 +3,11 @@ package mail
 import (
 	"embed"
 
+	"sluice/console/backend"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 )
 
 // Pages serves the lists of mail, and the pages of one message.

@@ -3,8 +3,8 @@ package mail
 import (
 	"slices"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

@@ -5,16 +5,16 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/ui/account"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 	"sluice/tracking"
+	"sluice/tracking/explain"
 )
 
 // addForecast says what would have happened to a message without shadow mode, and why.
 func (m *Message) addForecast(o *tracking.Outcome) {
 	would, _ := o.Would()
 	m.Would, m.WouldDelay = would, o.Delayed
-	m.Reason = cmp.Or(account.Forecast(o), m.Reason)
+	m.Reason = cmp.Or(explain.Forecast(o), m.Reason)
 }
 
 // addOwn begins the reason of Sluice's own mail with what it is, as every list and the API show the reason.
@@ -52,12 +52,12 @@ const doubtfulScore = 3
 
 // addWarnings sets Doubt and Phishing, so that a list can be reviewed without opening its messages.
 func (m *Message) addWarnings(o *tracking.Outcome) {
-	words, a := &m.Reason, account.Of(o, o.Rule)
+	words, a := &m.Reason, explain.Of(o, o.Rule)
 	if m.Ending == tracking.Delivered && m.Would == "" {
 		if o.Score < doubtfulScore {
 			return
 		}
-		words, a = &m.Doubt, account.Give("", true, o.Findings)
+		words, a = &m.Doubt, explain.Give("", true, o.Findings)
 		if slices.ContainsFunc(o.Findings, func(f tracking.Finding) bool { return f.Score > 0 }) {
 			m.Doubt = language.Capitalise(a.Why)
 		}

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/ruleset"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/ruleset"
-	"sluice/internal/ui/remedy"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 // remedies returns the entries that would let a stopped message pass and that p may add.

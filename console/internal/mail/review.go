@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/remedy"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 // A review judges many messages, or puts their senders on a list. Each message has the checks of its own story.

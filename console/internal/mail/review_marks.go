@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
+	"sluice/filter/reports/reported"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

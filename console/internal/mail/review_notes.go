@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/config/settings"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
-	"sluice/settings"
+	"sluice/filter/reports/reported"
 )
 
 // problem returns why the message did not get all that was asked, or "".

@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"time"
 
+	"sluice/console/backend"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/ui/backend"
+	"sluice/policy/catalog"
 	"sluice/quarantine"
 	"sluice/tracking"
 )

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/parse/mailquery"
 	"sluice/policy"
 	"sluice/tracking"
+	"sluice/tracking/mailquery"
 )
 
 // A text in the search field can be meant in several ways. Each is tried with the plain queries that pods of all

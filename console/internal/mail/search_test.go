@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"sluice/internal/parse/mailquery"
 	"sluice/policy"
 	"sluice/tracking"
+	"sluice/tracking/mailquery"
 )
 
 func TestMailOfBothReadingsCountsOnce(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/mail/fieldtext"
+	"sluice/mail/fieldtext"
 	"sluice/tracking"
 )
 

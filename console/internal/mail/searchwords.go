@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/stats"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 	"sluice/tracking"
+	"sluice/tracking/stats"
 )
 
 // describe says in sentences what is searched for, or returns "" if that is all mail.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/mail/sessionid"
+	"sluice/mail/sessionid"
 	"sluice/policy"
 	"sluice/tracking"
 )

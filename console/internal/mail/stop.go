@@ -4,11 +4,11 @@ import (
 	"maps"
 	"slices"
 
+	"sluice/config/settings"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/remedy"
-	"sluice/settings"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 // Why the button of a wave does not block an address. The addresses follow.

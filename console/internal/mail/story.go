@@ -7,10 +7,10 @@ import (
 
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/tally"
-	"sluice/internal/parse/banlist"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 	"sluice/policy"
+	"sluice/policy/banlist"
+	"sluice/policy/tally"
 	"sluice/tracking"
 )
 

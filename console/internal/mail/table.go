@@ -10,7 +10,7 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 	"sluice/quarantine"
 	"sluice/tracking"
 )

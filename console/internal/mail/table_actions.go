@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"strings"
 
+	"sluice/config/settings"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
 	"sluice/quarantine"
-	"sluice/settings"
 )
 
 // postMail tells a button of the list of mail from a search.

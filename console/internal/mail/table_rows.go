@@ -7,12 +7,12 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/account"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
+	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/quarantine"
-	"sluice/stream/wire"
 	"sluice/tracking"
+	"sluice/tracking/explain"
 )
 
 // A tableRow is a message of the history, or one that is held for one mailbox.
@@ -204,7 +204,7 @@ func (r *tableRow) Class() tracking.Ending {
 func (r *tableRow) explain(l *language.Language) string {
 	why := trimWarning(cmp.Or(r.Doubt, r.Reason) + ".")
 	if _, rule := r.outcome.Would(); r.Would != "" { // the verdict is the forecast already
-		why = tracking.Sentence(account.Of(r.outcome, rule).Why)
+		why = tracking.Sentence(explain.Of(r.outcome, rule).Why)
 	}
 	if r.released || r.held != nil && !r.IsHeld() {
 		why = "Released from quarantine."

@@ -10,8 +10,8 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
-	"sluice/internal/mail/bodytext"
 	"sluice/quarantine"
+	"sluice/quarantine/bodytext"
 	"sluice/tracking"
 )
 

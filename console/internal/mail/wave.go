@@ -13,10 +13,10 @@ import (
 
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/origin"
-	"sluice/internal/mail/retries"
-	"sluice/internal/ui/language"
+	"sluice/filter/reports/origin"
+	"sluice/internal/language"
 	"sluice/tracking"
+	"sluice/tracking/retries"
 )
 
 // The search in package origin gives the ids of a message's copies, in all tenants. The history has their rows, and

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"sluice/console/internal/web"
-	"sluice/internal/ui/shell"
+	"sluice/internal/shell"
 	"sluice/policy"
 )
 

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/filter/origin"
-	"sluice/internal/parse/mailquery"
+	"sluice/filter/reports/origin"
 	"sluice/tracking"
+	"sluice/tracking/mailquery"
 )
 
 // A wave whose text or file changes has few copies. Its other messages mostly share a sender or a new link with those.

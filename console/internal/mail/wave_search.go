@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/mail/dnsname"
-	"sluice/internal/parse/indicator"
-	"sluice/internal/ui/language"
-	"sluice/stream/wire"
+	"sluice/internal/language"
+	"sluice/mail/dnsname"
+	"sluice/mail/wire"
 	"sluice/tracking"
+	"sluice/tracking/indicator"
 )
 
 // The history has no links and no hashes of files, and sketches have only some. An empty result is taken for an

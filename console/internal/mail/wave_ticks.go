@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/origin"
-	"sluice/internal/filter/reported"
+	"sluice/filter/reports/origin"
+	"sluice/filter/reports/reported"
 	"sluice/policy"
+	"sluice/policy/catalog"
 	"sluice/tracking"
 )
 

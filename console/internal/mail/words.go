@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/mail/bounce"
-	"sluice/internal/ui/account"
-	"sluice/internal/ui/language"
-	"sluice/internal/ui/remedy"
+	"sluice/internal/language"
+	"sluice/mail/bounce"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/policy/catalog"
 	"sluice/tracking"
+	"sluice/tracking/explain"
+	"sluice/tracking/remedy"
 )
 
 // because returns the reason for an outcome, worded to follow "because", or "" if there is none.
@@ -38,7 +38,7 @@ func because(o *tracking.Outcome) string {
 	case "taken", "diverted":
 		return ""
 	}
-	return account.Of(o, o.Rule).Why
+	return explain.Of(o, o.Rule).Why
 }
 
 // Headline says what happened to the message.

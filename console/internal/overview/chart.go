@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/stats"
 	"sluice/policy"
 	"sluice/tracking"
+	"sluice/tracking/stats"
 )
 
 // A chart has a column for each day or hour. Its widths are percentages and its heights pixels, so that text and

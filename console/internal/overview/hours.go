@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/mail/retries"
-	"sluice/internal/stats"
 	"sluice/tracking"
+	"sluice/tracking/retries"
+	"sluice/tracking/stats"
 )
 
 // The overview of the last day is made from the history, and counts what Mail lists.

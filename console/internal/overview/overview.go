@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/problem"
-	"sluice/internal/stats"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/problem"
+	"sluice/tracking/stats"
 )
 
 const (

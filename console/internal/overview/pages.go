@@ -3,8 +3,8 @@ package overview
 import (
 	"embed"
 
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 )
 
 // Pages serves counts.

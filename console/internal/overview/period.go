@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/stats"
+	"sluice/tracking/stats"
 )
 
 // A period is some whole days of UTC.

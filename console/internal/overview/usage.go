@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
-	"sluice/internal/stats"
+	"sluice/tracking/stats"
 )
 
 const (

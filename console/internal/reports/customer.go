@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
+	"sluice/filter/reports/origin"
+	"sluice/filter/sender"
 	"sluice/filter/sites"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/origin"
-	"sluice/internal/filter/sender"
 	"sluice/policy"
+	"sluice/policy/catalog"
 	"sluice/tracking"
 )
 

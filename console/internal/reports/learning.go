@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/learning"
-	"sluice/internal/parse/mailfile"
-	"sluice/internal/ui/lesson"
+	"sluice/console/lesson"
+	"sluice/filter/learning"
+	"sluice/mail/mailfile"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 const (

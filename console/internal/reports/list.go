@@ -9,13 +9,13 @@ import (
 	"slices"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/audit"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
-	"sluice/internal/tenant/audit"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/language"
+	"sluice/filter/reports/reported"
+	"sluice/internal/language"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

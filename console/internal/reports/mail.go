@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"sluice/console/internal/web"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/reported"
-	"sluice/internal/mail/mailaddr"
+	"sluice/filter/reports/reported"
 	"sluice/policy"
+	"sluice/policy/catalog"
+	"sluice/policy/mailaddr"
 	"sluice/tracking"
 )
 

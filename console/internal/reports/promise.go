@@ -3,9 +3,9 @@ package reports
 import (
 	"slices"
 
+	"sluice/filter/reports/reported"
+	"sluice/filter/sender"
 	"sluice/filter/sites"
-	"sluice/internal/filter/reported"
-	"sluice/internal/filter/sender"
 	"sluice/policy"
 )
 

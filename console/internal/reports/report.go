@@ -9,13 +9,13 @@ import (
 	"net/http"
 	"slices"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/audit"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
-	"sluice/internal/parse/mailfile"
-	"sluice/internal/tenant/audit"
-	"sluice/internal/ui/backend"
+	"sluice/filter/reports/reported"
+	"sluice/mail/mailfile"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 func DescribeOpinion(r web.Report) string {

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
+	"sluice/filter/reports/reported"
 )
 
 // A titledReport is a report with the subject of its message. A report stores none.

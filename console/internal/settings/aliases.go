@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/config/settings"
 	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/addrlist"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/addrlist"
 )
 
 var errOutdatedAliases = web.Conflict("", "The aliases were changed after you opened the page. Press Preview to see what your text would add and remove.")

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/ruleset"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/banlist"
-	"sluice/internal/parse/pastedlink"
-	"sluice/internal/parse/textfile"
-	"sluice/internal/tenant/ruleset"
-	"sluice/settings"
+	"sluice/filter/links/pastedlink"
+	"sluice/internal/textfile"
+	"sluice/policy/banlist"
 	"sluice/tracking"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"sluice/console/internal/web"
-	"sluice/internal/parse/banlist"
-	"sluice/internal/parse/pastedlink"
-	"sluice/stream/wire"
+	"sluice/filter/links/pastedlink"
+	"sluice/mail/wire"
+	"sluice/policy/banlist"
 )
 
 // A linkQuestion asks what a pasted link is to ban.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/settings"
 )
 
 // A changeRow is one Save on the page Changes.

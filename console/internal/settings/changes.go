@@ -6,18 +6,18 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/factor"
+	"sluice/config/tenant/ruleset"
+	"sluice/console/backend"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/banlist"
-	"sluice/internal/tenant/factor"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/tenant/ruleset"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/lesson"
+	"sluice/console/lesson"
 	"sluice/policy"
+	"sluice/policy/banlist"
+	"sluice/policy/routing"
+	"sluice/policy/tenure"
 	"sluice/quarantine"
-	"sluice/settings"
 )
 
 // A change is one change that somebody has made to a setting or a list.

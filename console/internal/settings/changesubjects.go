@@ -5,10 +5,10 @@ import (
 	"strings"
 	"sync"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
-	"sluice/settings"
 )
 
 // mostLookups is how many look-ups of subjects one request runs at a time: 8.

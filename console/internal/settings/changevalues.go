@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"sluice/internal/ui/language"
-	"sluice/settings"
-	"sluice/stream/wire"
+	"sluice/config/settings"
+	"sluice/internal/language"
+	"sluice/mail/wire"
 )
 
 // maxValue is the length of the longest value that a change shows: 500 characters.

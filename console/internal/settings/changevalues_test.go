@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/provision"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/provision"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/language"
-	"sluice/settings"
+	"sluice/internal/language"
+	"sluice/policy/routing"
 )
 
 func TestChangesInWords(t *testing.T) {

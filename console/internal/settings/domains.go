@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/group"
-	"sluice/internal/tenant/routing"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/group"
+	"sluice/policy/routing"
 )
 
 var errNoTenant = &web.Failure{

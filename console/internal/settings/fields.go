@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 // A field is one value in the form of a section.

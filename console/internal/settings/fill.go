@@ -14,14 +14,14 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/brand"
+	"sluice/config/settings"
+	"sluice/config/tenant/provision"
+	"sluice/console/backend"
 	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/textfile"
-	"sluice/internal/tenant/provision"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/brand"
+	"sluice/internal/textfile"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 // Each section has one form. Its changed fields become the JSON that a program would send, so that both are handled by

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"sluice/internal/tenant/provision"
+	"sluice/config/tenant/provision"
 )
 
 func TestEveryKeyHasAForm(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/provision"
+	"sluice/config/tenant/ruleset"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/provision"
-	"sluice/internal/tenant/ruleset"
-	"sluice/settings"
 )
 
 // A keyForm is the field of a key of package provision.

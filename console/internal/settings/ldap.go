@@ -6,12 +6,12 @@ import (
 	"errors"
 	"strings"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/directory"
+	"sluice/config/tenant/mailboxes"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/pemfile"
-	"sluice/internal/tenant/directory"
-	"sluice/internal/tenant/mailboxes"
+	"sluice/internal/pemfile"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

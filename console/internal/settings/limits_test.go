@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/config/settings"
 	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
-	"sluice/settings"
 )
 
 // A fullBook has one entry less on each block list than there is room for.

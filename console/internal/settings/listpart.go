@@ -8,7 +8,7 @@ import (
 
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/mail/mailaddr"
+	"sluice/policy/mailaddr"
 )
 
 // partSize is how many entries of each list a page shows: 50, as a phone has up to five lists below each other.

@@ -6,15 +6,15 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/mailboxes"
+	"sluice/console/backend"
 	"sluice/console/internal/imports"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/reported"
-	"sluice/internal/parse/addrlist"
-	"sluice/internal/tenant/mailboxes"
-	"sluice/internal/ui/backend"
+	"sluice/filter/reports/reported"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/addrlist"
 )
 
 // An entry is one sender on a list, with who added it and when.

@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"strings"
 
+	"sluice/config/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/oidc"
+	"sluice/console/oidc"
 	"sluice/policy"
-	"sluice/settings"
 	"sluice/tracking"
 )
 

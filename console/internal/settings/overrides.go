@@ -4,11 +4,11 @@ import (
 	"iter"
 	"slices"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/ruleset"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/routing"
 )
 
 // mostOverriding is how many lower levels are sought: 6, one more than web.NameFirst names.

@@ -3,10 +3,10 @@ package settings
 import (
 	"embed"
 
+	"sluice/console/backend"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/reports"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 )
 
 // Pages serves lists, settings, rules and changes.

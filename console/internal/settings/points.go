@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/config/tenant/ruleset"
 	"sluice/console/internal/web"
-	"sluice/internal/filter/catalog"
-	"sluice/internal/filter/tally"
-	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
+	"sluice/policy/catalog"
+	"sluice/policy/tally"
 )
 
 // rulesPerPage is how many rules the section of points shows at once: 8, which fit on two screens.

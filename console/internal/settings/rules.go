@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/ruleset"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/group"
-	"sluice/internal/tenant/ruleset"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/group"
 )
 
 // A rulesPage has an owner's rejected file types, exceptions, protected names and own rules.

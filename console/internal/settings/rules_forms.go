@@ -11,15 +11,15 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/ruleset"
 	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
 	"sluice/filter/attachment"
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/parse/addrlist"
-	"sluice/internal/parse/textfile"
-	"sluice/internal/tenant/ruleset"
+	"sluice/internal/textfile"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/addrlist"
+	"sluice/policy/mailaddr"
 	"sluice/tracking"
 )
 

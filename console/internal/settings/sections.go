@@ -7,14 +7,14 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/factor"
+	"sluice/config/tenant/mailboxes"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/factor"
-	"sluice/internal/tenant/group"
-	"sluice/internal/tenant/mailboxes"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/group"
 )
 
 // A section is a tab of Settings.

@@ -12,15 +12,15 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/factor"
+	"sluice/config/tenant/provision"
+	"sluice/console/backend"
 	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/banlist"
-	"sluice/internal/tenant/factor"
-	"sluice/internal/tenant/provision"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/banlist"
+	"sluice/policy/routing"
 )
 
 // Settings exist at levels: for the whole installation, a tenant, a domain, a group and a mailbox

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/group"
 	"sluice/policy"
+	"sluice/policy/group"
 	"sluice/tracking"
 )
 

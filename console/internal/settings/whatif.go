@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/group"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
+	"sluice/policy/group"
 	"sluice/tracking"
 )
 

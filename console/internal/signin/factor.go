@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/tenant/factor"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/factor"
 )
 
 // enrolFormPurpose is that of the hidden field with a new key, and ends with the version of its format.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"sluice/config/tenant/audit"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/audit"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 
 	"github.com/emersion/go-message/mail"
 
+	"sluice/config/brand"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/brand"
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 	"sluice/policy"
 )
 

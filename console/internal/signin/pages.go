@@ -4,8 +4,8 @@ import (
 	"context"
 	"embed"
 
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 )
 
 // Pages serves signing in and out.

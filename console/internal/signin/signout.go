@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"sluice/console/internal/web"
-	"sluice/internal/mail/mailaddr"
 	"sluice/policy"
+	"sluice/policy/mailaddr"
 )
 
 // A signOutPage asks whose sessions and links to end, and says whose were.

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/mailboxes"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/problem"
-	"sluice/internal/tenant/mailboxes"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/shell"
+	"sluice/internal/shell"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/problem"
 	"sluice/tracking"
 )
 

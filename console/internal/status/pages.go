@@ -3,8 +3,8 @@ package status
 import (
 	"embed"
 
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 )
 
 // Pages serves the state of the installation.

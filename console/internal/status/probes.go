@@ -8,13 +8,13 @@ import (
 	"sync"
 	"time"
 
+	"sluice/console/backend"
 	"sluice/console/internal/mail"
 	"sluice/console/internal/overview"
 	"sluice/console/internal/web"
-	"sluice/internal/stats"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
 	"sluice/tracking"
+	"sluice/tracking/stats"
 )
 
 const (

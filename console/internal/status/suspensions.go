@@ -4,10 +4,10 @@ import (
 	"net/http"
 	"slices"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 // A suspensionPage has the suspensions that a visitor may end.

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/problem"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/manual"
+	"sluice/internal/manual"
+	"sluice/policy/problem"
 )
 
 const (

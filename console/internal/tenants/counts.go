@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/stats"
+	"sluice/tracking/stats"
 )
 
 const (

@@ -5,11 +5,11 @@ import (
 	"net/url"
 	"slices"
 
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/routing"
 )
 
 // A domainPage has the DNS records of a domain that a tenant has, or may want to add.

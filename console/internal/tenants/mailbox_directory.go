@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"time"
 
+	"sluice/config/tenant/directory"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/directory"
 )
 
 // A directoryState says how a directory was last read.

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/mailboxes"
 	"sluice/console/internal/imports"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/addrlist"
-	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/addrlist"
 )
 
 // A request for a list of mailboxes may have 16 MiB, which are millions of short entries. So it is read entry by

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"sluice/config/tenant/mailboxes"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/mailboxes"
 )
 
 func FuzzMailboxInput(f *testing.F) {

@@ -5,11 +5,11 @@ import (
 	"context"
 	"slices"
 
+	"sluice/config/tenant/mailboxes"
 	"sluice/console/internal/web"
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/tenant/group"
-	"sluice/internal/tenant/mailboxes"
 	"sluice/policy"
+	"sluice/policy/group"
+	"sluice/policy/mailaddr"
 	"sluice/tracking"
 )
 

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/settings"
+	"sluice/config/tenant/mailboxes"
 	"sluice/console/internal/web"
-	"sluice/internal/tenant/mailboxes"
-	"sluice/internal/tenant/tenure"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/tenure"
 )
 
 // questionLimit is the number of questions that are shown. Others are found by an address.

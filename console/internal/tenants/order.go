@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"sluice/internal/tenant/mxwatch"
+	"sluice/config/tenant/mxwatch"
 	"sluice/policy"
 )
 

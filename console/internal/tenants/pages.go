@@ -3,10 +3,10 @@ package tenants
 import (
 	"embed"
 
+	"sluice/console/backend"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/settings"
 	"sluice/console/internal/web"
-	"sluice/internal/ui/backend"
 	"sluice/policy"
 )
 

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"sluice/console/internal/web"
-	"sluice/internal/problem"
 	"sluice/policy"
+	"sluice/policy/problem"
 )
 
 // listProblems gives programs what the frame of each page says, or the problems of the tenant that they name.

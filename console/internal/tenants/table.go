@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"sluice/config/tenant/mxwatch"
+	"sluice/console/backend"
 	"sluice/console/internal/web"
-	"sluice/internal/parse/mailquery"
-	"sluice/internal/problem"
-	"sluice/internal/tenant/mxwatch"
-	"sluice/internal/ui/backend"
+	"sluice/policy/problem"
+	"sluice/tracking/mailquery"
 )
 
 // The number of tenants in an answer: 50 on a page and 100 for programs, or at most 1,000 if the request says so.

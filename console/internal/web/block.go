@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/ui/remedy"
+	"sluice/config/settings"
 	"sluice/policy"
 	"sluice/quarantine"
-	"sluice/settings"
 	"sluice/tracking"
+	"sluice/tracking/remedy"
 )
 
 // An AfterBlock says what some blocks that were just saved do not stop, as far as the visitor may know that.

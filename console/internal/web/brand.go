@@ -9,8 +9,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/brand"
+	"sluice/config/brand"
+	"sluice/console/backend"
 	"sluice/policy"
 )
 

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/tenant/group"
-	"sluice/internal/tenant/mailboxes"
-	"sluice/internal/ui/backend"
+	"sluice/config/tenant/mailboxes"
+	"sluice/console/backend"
 	"sluice/policy"
+	"sluice/policy/group"
+	"sluice/policy/mailaddr"
 )
 
 const (

@@ -7,13 +7,13 @@ import (
 	"log/slog"
 	"time"
 
+	"sluice/cluster/seal"
+	"sluice/config/settings"
+	"sluice/config/tenant/mailboxes"
+	"sluice/console/backend"
+	"sluice/filter/reports/reported"
 	"sluice/fingerprint"
-	"sluice/internal/filter/reported"
-	"sluice/internal/tenant/mailboxes"
-	"sluice/internal/ui/backend"
 	"sluice/quarantine"
-	"sluice/settings"
-	"sluice/store/seal"
 	"sluice/tracking"
 )
 
@@ -83,7 +83,7 @@ type Report struct {
 	Tenant  string
 	Arrived time.Time
 
-	// These are as in the Report of package sluice/reports.
+	// These are as in the Report of package sluice/filter/reports.
 	Staff, StaffDomain, CustomerTenant, Like  string
 	Everywhere, Gentle, TagsCustomer, Neutral bool
 	LikeCampaign                              fingerprint.ID

@@ -1,6 +1,6 @@
 package web
 
-import "sluice/settings"
+import "sluice/config/settings"
 
 // A Core has the services of a console. A subject keeps those that it needs, and no handler sees the whole.
 type Core struct {

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"slices"
 
-	"sluice/internal/tenant/factor"
-	"sluice/internal/tenant/tenure"
+	"sluice/config/tenant/factor"
 	"sluice/policy"
+	"sluice/policy/tenure"
 )
 
 var ErrUnchecked = &Failure{Status: http.StatusServiceUnavailable, Text: "Second factors cannot be checked right now, as a store does not answer. " +

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 )
 
 // A Failure is an error to be shown to people and programs.

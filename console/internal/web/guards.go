@@ -9,15 +9,15 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/tenant/factor"
-	"sluice/internal/tenant/mailboxes"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/tenant/ruleset"
-	"sluice/internal/ui/backend"
+	"sluice/config/settings"
+	"sluice/config/tenant/factor"
+	"sluice/config/tenant/mailboxes"
+	"sluice/config/tenant/ruleset"
+	"sluice/console/backend"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/settings"
-	"sluice/stream/wire"
+	"sluice/policy/mailaddr"
+	"sluice/policy/routing"
 )
 
 // maxServers is that of package settings. Here it keeps more from being tested.

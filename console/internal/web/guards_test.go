@@ -3,7 +3,7 @@ package web
 import (
 	"testing"
 
-	"sluice/settings"
+	"sluice/config/settings"
 )
 
 func TestEachKindIsGuarded(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"hash/crc32"
 	"slices"
 
-	"sluice/internal/tenant/routing"
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/routing"
 )
 
 // A joinQuestion is the page that asks before a form joins or parts addresses. It sends the same form again.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 	"sluice/policy"
 	"sluice/tracking"
 )

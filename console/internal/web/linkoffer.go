@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"sluice/internal/mail/mailaddr"
+	"sluice/policy/mailaddr"
 )
 
 // MailboxOfPage returns the address that a page names in the way of a digest's links, or "". It looks nothing up, so

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/tenant/audit"
-	"sluice/internal/ui/backend"
+	"sluice/config/settings"
+	"sluice/config/tenant/audit"
+	"sluice/console/backend"
 	"sluice/policy"
-	"sluice/settings"
 )
 
 // A Log writes the lines of the audit trail, and those about our own faults.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/tenant/mailboxes"
-	"sluice/internal/tenant/tenure"
-	"sluice/settings"
+	"sluice/config/settings"
+	"sluice/config/tenant/mailboxes"
+	"sluice/policy/tenure"
 )
 
 // Belongings are what an address has under its own name.

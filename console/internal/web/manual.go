@@ -4,8 +4,8 @@ import (
 	"html/template"
 	"strings"
 
-	"sluice/internal/problem"
-	"sluice/internal/ui/manual"
+	"sluice/internal/manual"
+	"sluice/policy/problem"
 )
 
 // guides has the console's pages by the first part of their paths, each with the place in the manual that explains it.

@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/ui/backend"
+	"sluice/config/settings"
+	"sluice/console/backend"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/mailaddr"
 )
 
 // A memo has what one request has looked up. Each answer costs as much as a tenant has domains, records or staff, and a

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/tenant/group"
 	"sluice/policy"
+	"sluice/policy/group"
 )
 
 // A NavItem is a page in the navigation.

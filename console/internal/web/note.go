@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/ui/remedy"
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/tracking/remedy"
 )
 
 // A Note is shown at the top of a page and says what has just happened.

@@ -5,10 +5,10 @@ import (
 	"regexp"
 	"strings"
 
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/tenant/group"
-	"sluice/internal/ui/backend"
+	"sluice/console/backend"
 	"sluice/policy"
+	"sluice/policy/group"
+	"sluice/policy/mailaddr"
 )
 
 // Mailbox returns the mailbox of an address, in its canonical form.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"sluice/internal/tenant/group"
 	"sluice/policy"
+	"sluice/policy/group"
 )
 
 // Staff choose whose pages they see: the scope. It narrows lists, and gives or takes no right. It is in the URL alone,

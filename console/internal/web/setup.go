@@ -10,17 +10,17 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/filter/catalog"
-	"sluice/internal/tenant/factor"
-	"sluice/internal/tenant/group"
-	"sluice/internal/tenant/mailboxes"
-	"sluice/internal/tenant/provision"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/tenant/ruleset"
-	"sluice/internal/tenant/tenure"
-	"sluice/internal/ui/backend"
+	"sluice/config/settings"
+	"sluice/config/tenant/factor"
+	"sluice/config/tenant/mailboxes"
+	"sluice/config/tenant/provision"
+	"sluice/config/tenant/ruleset"
+	"sluice/console/backend"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/catalog"
+	"sluice/policy/group"
+	"sluice/policy/routing"
+	"sluice/policy/tenure"
 )
 
 // A Setup answers what the configuration file and people's changes say together: which tenant an owner has, and which

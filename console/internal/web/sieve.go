@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/parse/casefold"
+	"sluice/internal/casefold"
 )
 
 const (

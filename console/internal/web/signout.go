@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"slices"
 
-	"sluice/internal/tenant/tenure"
+	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/settings"
+	"sluice/policy/tenure"
 )
 
 // PermitSignOut returns nil if p may end the sessions and links of a mailbox.

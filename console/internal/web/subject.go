@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"sluice/internal/ui/language"
+	"sluice/internal/language"
 )
 
 // A Subject is all that a server knows of one subject's pages.

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"slices"
 
-	"sluice/internal/tenant/provision"
-	"sluice/internal/tenant/routing"
-	"sluice/internal/tenant/tenure"
-	"sluice/settings"
+	"sluice/config/settings"
+	"sluice/config/tenant/provision"
+	"sluice/policy/routing"
+	"sluice/policy/tenure"
 )
 
 // Whoever has made a tenant's token may have kept it, so it works only while she is an admin there. As with a session,

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/internal/problem"
+	"sluice/policy/problem"
 )
 
 // ProblemsFor returns the problems that p is told of on every page, the worst first: an operator the site's, and other

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"sluice/settings"
+	"sluice/config/settings"
 )
 
 // ErrChangedAgain refuses an Undo that would overwrite a later change.

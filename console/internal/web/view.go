@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"sluice/internal/mail/mailaddr"
-	"sluice/internal/tenant/group"
-	"sluice/internal/ui/backend"
-	"sluice/internal/ui/language"
+	"sluice/console/backend"
+	"sluice/internal/language"
+	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/wire"
+	"sluice/policy/group"
+	"sluice/policy/mailaddr"
 	"sluice/tracking"
 )
 

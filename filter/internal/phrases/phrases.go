@@ -14,8 +14,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"sluice/internal/mail/lookalike"
-	"sluice/internal/parse/byteset"
+	"sluice/internal/byteset"
+	"sluice/mail/lookalike"
 )
 
 const (

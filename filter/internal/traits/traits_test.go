@@ -10,8 +10,8 @@ import (
 	"sluice/filter"
 	"sluice/filter/headers"
 	"sluice/filter/links"
-	"sluice/internal/filter/sender"
-	"sluice/stream/wire"
+	"sluice/filter/sender"
+	"sluice/mail/wire"
 )
 
 // An authenticator is a module for which SPF or DKIM passes for some domains.

@@ -1,0 +1,46 @@
+// Package inquiry lets several calls of stream.Server.Ask share one transaction, as servers limit a client's
+// connections and messages per minute.
+package inquiry
+
+import (
+	"context"
+
+	"sluice/mail/wire"
+	"sluice/policy"
+	"sluice/stream/upstream"
+)
+
+// A Series offers recipients to one server, one after the other. The zero value is ready for use.
+type Series struct {
+	delivery *upstream.Delivery
+	accepted *policy.Route // of the recipients that the server has accepted; nil: no transaction is open
+}
+
+// IsOpenFor reports whether a recipient of a route would join the open transaction.
+func (s *Series) IsOpenFor(rt *policy.Route) bool {
+	return s.accepted != nil && s.accepted.Name == rt.Name && s.accepted.TLS == rt.TLS
+}
+
+// Offer returns the reply to RCPT. It uses fresh unless a transaction is open for the route.
+func (s *Series) Offer(ctx context.Context, rt *policy.Route, to policy.Mailbox, fresh *upstream.Delivery) wire.Reply {
+	if !s.IsOpenFor(rt) {
+		s.Close()
+		s.delivery = fresh
+	}
+	replies, err := s.delivery.Add(ctx, []wire.Rcpt{{To: wire.PathOf(to.Local, to.Domain)}})
+	if err != nil {
+		return wire.ReplyFor(err)
+	}
+	if replies[0].Class() == 2 {
+		s.accepted = rt
+	}
+	return replies[0]
+}
+
+// Close ends the transaction.
+func (s *Series) Close() {
+	if s.delivery != nil {
+		s.delivery.Close()
+	}
+	*s = Series{}
+}
