@@ -12,7 +12,7 @@ import (
 	"sluice/daemon/site"
 	"sluice/policy"
 	"sluice/policy/mailaddr"
-	"sluice/stream"
+	"sluice/stream/mime"
 )
 
 // anAddress matches an address within a header field.
@@ -25,7 +25,7 @@ func completeLogin(here *site.Site, login string, message []byte) string {
 	likely := ""
 	// Those of the envelope come first. Delivered-To often has the host's name.
 	for _, field := range [...]string{"X-Original-To", "Received", "To", "Cc", "Delivered-To"} {
-		for _, value := range stream.HeaderValues(message, field) {
+		for _, value := range mime.HeaderValues(message, field) {
 			for _, address := range anAddress.FindAllString(value, 100) {
 				mailbox := here.Mailbox(address)
 				if _, ours := here.TenantOf(policy.DomainOf(mailbox)); !ours {
@@ -88,7 +88,7 @@ func findOtherRecipient(here *site.Site, user string, recipients []string, messa
 	}
 	ours := slices.Concat(afterSluice.Find(message[:min(len(message), mostTrace)]), []byte("\n"))
 	for _, field := range [...]string{"X-Original-To", "Received"} {
-		for _, value := range stream.HeaderValues(ours, field) {
+		for _, value := range mime.HeaderValues(ours, field) {
 			if field == "Received" {
 				value = receivedFor.FindString(value)
 			}

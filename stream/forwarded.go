@@ -12,6 +12,7 @@ import (
 	"sluice/mail/dnsname"
 	"sluice/mail/wire"
 	"sluice/policy"
+	"sluice/stream/mime"
 )
 
 // A tenant's server that forwards a message is not its author. The message must not gain a proof of From on its
@@ -49,8 +50,8 @@ func (tx *transaction) passage() sender.Passage {
 
 // readPassage returns the Passage of a message with this header block.
 func readPassage(block []byte) sender.Passage {
-	p, passed := sender.ReadPassage(rawValues(block, "Received"))
-	if !passed && len(rawValues(block, "X-Sluice-Id")) > 0 { // the server removes Received fields
+	p, passed := sender.ReadPassage(mime.RawValues(block, "Received"))
+	if !passed && len(mime.RawValues(block, "X-Sluice-Id")) > 0 { // the server removes Received fields
 		return sender.Unchecked
 	}
 	return p
@@ -62,9 +63,9 @@ const maxOrigin = 24
 // readOrigin reports whether a message with this header block has passed Sluice before, and returns the id of the last
 // time. Fields below that one may be its sender's.
 func readOrigin(block []byte) (id string, passed bool) {
-	word, passed := sender.ReadLatestID(rawValues(block, "Received"))
+	word, passed := sender.ReadLatestID(mime.RawValues(block, "Received"))
 	if !passed { // the server may remove Received fields
-		if ids := rawValues(block, "X-Sluice-Id"); len(ids) > 0 {
+		if ids := mime.RawValues(block, "X-Sluice-Id"); len(ids) > 0 {
 			word, passed = bytes.TrimSpace(ids[0]), true
 		}
 	}

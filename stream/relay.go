@@ -12,6 +12,7 @@ import (
 	"sluice/mail/dnsname"
 	"sluice/mail/wire"
 	"sluice/policy"
+	"sluice/stream/mime"
 )
 
 // A relay listener takes outgoing mail from the clients in policy.RelaySettings, and nothing else.
@@ -205,8 +206,8 @@ func (tx *transaction) takeUnproven(p []byte, final bool) []byte {
 // hasField reports whether a header block has exactly one field with the name of c's, and that with its value.
 func hasField(block []byte, c *policy.RelayClient) bool {
 	n, right := 0, false
-	for _, field := range fields(block) {
-		if name, value := splitField(field); bytes.EqualFold(name, []byte(c.FieldName)) {
+	for _, field := range mime.Fields(block) {
+		if name, value := mime.SplitField(field); bytes.EqualFold(name, []byte(c.FieldName)) {
 			n, right = n+1, policy.SameSecret(string(bytes.TrimSpace(value)), c.FieldValue)
 		}
 	}

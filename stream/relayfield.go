@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"sluice/policy"
+	"sluice/stream/mime"
 )
 
 // A secretFilter removes X-Sluice-Released, X-Sluice-Junk-For, and the fields by which relay clients prove themselves.
@@ -70,7 +71,7 @@ func (f *secretFilter) pass(p []byte) (left []byte) {
 // judgeLine decides about the line that has f.begin. colon is set if one follows.
 func (f *secretFilter) judgeLine(colon bool) {
 	switch {
-	case !colon && isEmptyLine(f.begin):
+	case !colon && mime.IsEmptyLine(f.begin):
 		f.names, f.dropping = nil, false
 	case !isFolded(f.begin):
 		f.dropping = colon && f.isSecret(bytes.TrimRight(f.begin, " \t"))

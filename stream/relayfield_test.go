@@ -8,17 +8,18 @@ import (
 	"testing"
 
 	"sluice/policy"
+	"sluice/stream/mime"
 )
 
 // checkSecretFilter compares the filter, given pieces of a size, with a reader of whole headers.
 func checkSecretFilter(t *testing.T, message []byte, size int) {
 	var want, got []byte
-	for at, field := range fields(message) {
+	for at, field := range mime.Fields(message) {
 		if bytes.HasPrefix(field, []byte("\r\n")) {
 			want = append(want, message[at:]...)
 			break
 		}
-		if name, _ := splitField(field); !bytes.EqualFold(name, []byte("X-Key")) {
+		if name, _ := mime.SplitField(field); !bytes.EqualFold(name, []byte("X-Key")) {
 			want = append(want, field...)
 		}
 	}

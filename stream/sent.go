@@ -7,6 +7,7 @@ import (
 
 	"sluice/mail/bounce"
 	"sluice/mail/wire"
+	"sluice/stream/mime"
 )
 
 // A Sent is a relay client's message that a recipient's server has confirmed. It is valid only until Relay.Sent returns.
@@ -79,8 +80,8 @@ func (tx *transaction) isAloneInDomain(i int) bool {
 
 // hasSignature reports whether header fields include a DKIM-Signature.
 func hasSignature(block []byte) bool {
-	for _, field := range fields(block) {
-		if name, _ := splitField(field); bytes.EqualFold(name, []byte("DKIM-Signature")) {
+	for _, field := range mime.Fields(block) {
+		if name, _ := mime.SplitField(field); bytes.EqualFold(name, []byte("DKIM-Signature")) {
 			return true
 		}
 	}

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"bytes"
 	"encoding/base64"
 	"fmt"
 	"regexp"
@@ -20,7 +21,7 @@ var charsetParameter = regexp.MustCompile(`(?im)^content-type:(?:.|\n[ \t])*?\bc
 //
 // QUIRK: old programs write it unencoded, in the charset of the text.
 func (m *message) readShown(block []byte, name string) string {
-	values := rawValues(block, name)
+	values := mime.RawValues(block, name)
 	if len(values) == 0 {
 		return ""
 	}
@@ -38,4 +39,20 @@ func decodeLikeText(value, message []byte) []byte {
 		return value
 	}
 	return mime.AppendWords(nil, fmt.Appendf(nil, "=?%s?B?%s?=", m[1], base64.StdEncoding.EncodeToString(value)))
+}
+
+// subjectIn returns the text of the first Subject in a header block, without leading blanks, and
+// its offset, which is -1 if there is none.
+func subjectIn(block []byte) (at int, value []byte) {
+	for at, field := range mime.Fields(block) {
+		name, value := mime.SplitField(field)
+		if bytes.EqualFold(name, []byte("Subject")) {
+			text := bytes.TrimLeft(value, " \t")
+			return at + len(field) - len(text), text
+		}
+		if mime.IsEmptyLine(field) {
+			break
+		}
+	}
+	return -1, nil
 }

@@ -16,7 +16,7 @@ import (
 	"sluice/filter"
 	"sluice/fingerprint"
 	"sluice/internal/textfile"
-	"sluice/stream"
+	"sluice/stream/mime"
 )
 
 type feedKeyCommand struct{}
@@ -133,7 +133,7 @@ const maxFeedMail = 50 << 20
 
 // authorDomain returns the registered domain in the From field, which may be forged, or "".
 func authorDomain(content []byte) string {
-	for _, from := range stream.HeaderValues(content, "From") {
+	for _, from := range mime.HeaderValues(content, "From") {
 		if domain := filter.AuthorDomain([]byte(from)); domain != "" {
 			return filter.RegisteredDomain(domain)
 		}

@@ -12,6 +12,7 @@ import (
 	"sluice/policy/banlist"
 	"sluice/policy/tally"
 	"sluice/stream"
+	"sluice/stream/mime"
 )
 
 // A Result is the result for one message. Its own scanOutcome is the severest of all classes.
@@ -163,7 +164,7 @@ func (s *Scanner) decide(class *scanClass, stage policy.Stage, from policy.Origi
 	}
 	c.Personal = s.Policy.Personal(first, c.Origin())
 	if stage == policy.AtEnd {
-		c.Header = func(name string) []string { return stream.HeaderValues(content, name) }
+		c.Header = func(name string) []string { return mime.HeaderValues(content, name) }
 		for _, to := range class.paths {
 			c.Recipients = append(c.Recipients, mailboxOf(to))
 		}

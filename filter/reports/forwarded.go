@@ -11,7 +11,6 @@ import (
 	"sluice/filter/sender"
 	"sluice/filter/sites"
 	"sluice/policy"
-	"sluice/stream"
 	"sluice/stream/mime"
 )
 
@@ -138,11 +137,11 @@ func (l *letter) Defect(*mime.Part, mime.Defect) {}
 func readForwarded(message []byte) *forwarded {
 	f := new(forwarded)
 	for _, name := range append([]string{"X-Sluice-Id", ReceiptField, "From"}, sender.HeaderFields...) {
-		for _, value := range stream.HeaderValues(message, name) {
+		for _, value := range mime.HeaderValues(message, name) {
 			f.note(mime.Field{Name: []byte(name), Value: []byte(value)})
 		}
 	}
-	for _, value := range stream.HeaderValues(message, "Received") { // in shadow mode it is our only field
+	for _, value := range mime.HeaderValues(message, "Received") { // in shadow mode it is our only field
 		if found := ownReceived.FindStringSubmatch(value); f.id == "" && found != nil {
 			f.id = found[1]
 		}

@@ -22,7 +22,7 @@ import (
 	"sluice/filter/sender"
 	"sluice/fingerprint"
 	"sluice/policy"
-	"sluice/stream"
+	"sluice/stream/mime"
 	"sluice/test/smtptest"
 )
 
@@ -385,7 +385,7 @@ func TestReportsOfTheFifthRelease(t *testing.T) {
 		{through("dse@docusign.net", "Desk", "a@lure.test"), "docusign.net", "(lure.test) dse@docusign.net"},
 	} {
 		stored := o.send(c.mailing).stored
-		field := o.Desk.receipts.seal(stream.HeaderValues(stored, "X-Sluice-Id")[0], receipt{Domain: c.domain}, nil)
+		field := o.Desk.receipts.seal(mime.HeaderValues(stored, "X-Sluice-Id")[0], receipt{Domain: c.domain}, nil)
 		r := Report{Sketch: new(fingerprint.Sketch)}
 		if !o.Trace(t.Context(), &r, append([]byte(ReceiptField+": "+field+"\n"), stored...), nil) || r.address != c.writer {
 			t.Errorf("%+v: %+v", c, r)
