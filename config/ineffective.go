@@ -7,7 +7,6 @@ import (
 
 	"sluice/config/ineffective"
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // Review returns what lists the settings that are not in force under a policy: l.Policy, or one with people's changes.
@@ -61,7 +60,7 @@ func (l reviewedFile) FindLevel(owner string) (level *policy.Level, prefix strin
 	switch {
 	case isTenant:
 		return level, prefix
-	case group.IsOwner(owner):
+	case policy.IsGroupOwner(owner):
 		return level, prefix + itemPath("groups", slices.IndexFunc(groups, func(g groupSection) bool { return g.Name == source.Key })) + "."
 	case strings.Contains(owner, "@"):
 		return level, prefix + "mailboxes[" + source.Key + "]."

@@ -11,7 +11,7 @@ import (
 
 	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/inquiry"
+	"sluice/stream"
 	"sluice/test/smtptest"
 )
 
@@ -59,6 +59,6 @@ func TestMailboxIsUnknownWithoutItsServer(t *testing.T) {
 
 type downServer struct{ mailServer }
 
-func (downServer) Ask(context.Context, *policy.Route, policy.Mailbox, *inquiry.Series) wire.Reply {
+func (downServer) Ask(context.Context, *policy.Route, policy.Mailbox, *stream.Inquiry) wire.Reply {
 	return wire.Reply{Code: 451, Enhanced: "4.2.0", Text: "<ann@y.test> later"}
 }

@@ -13,7 +13,6 @@ import (
 	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream"
-	"sluice/stream/inquiry"
 	"sluice/stream/upstream"
 	"sluice/test/proxytest"
 )
@@ -56,7 +55,7 @@ func (f *fakeServer) Sessions() int                   { return f.sessions }
 func (f *fakeServer) Reloaded()                       { f.mu.Lock(); f.reloads++; f.mu.Unlock() }
 func (f *fakeServer) Servers() []upstream.ServerState { return nil }
 func (f *fakeServer) SendersHidden() bool             { return false }
-func (f *fakeServer) Ask(context.Context, *policy.Route, policy.Mailbox, *inquiry.Series) wire.Reply {
+func (f *fakeServer) Ask(context.Context, *policy.Route, policy.Mailbox, *stream.Inquiry) wire.Reply {
 	return wire.Reply{Code: 250}
 }
 

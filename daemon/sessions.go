@@ -13,7 +13,6 @@ import (
 	"sluice/policy"
 	"sluice/policy/problem"
 	"sluice/stream"
-	"sluice/stream/inquiry"
 	"sluice/stream/upstream"
 )
 
@@ -25,7 +24,7 @@ type mailServer interface {
 	Sessions() int
 	Reloaded()
 	Deliver(ctx context.Context, from, to policy.Mailbox, message []byte) wire.Reply
-	Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox, series *inquiry.Series) wire.Reply
+	Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox, series *stream.Inquiry) wire.Reply
 	Reach(ctx context.Context, rt *policy.Route, domain string) error
 	Servers() []upstream.ServerState
 	SendersHidden() bool

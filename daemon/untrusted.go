@@ -12,7 +12,7 @@ import (
 	"sluice/policy"
 	"sluice/policy/problem"
 	"sluice/stream"
-	"sluice/stream/tls/roots"
+	"sluice/stream/upstream"
 )
 
 const (
@@ -39,7 +39,7 @@ func (w untrustedWatch) note(r *stream.Record) {
 	}
 	for _, to := range r.Recipients {
 		switch {
-		case strings.HasPrefix(to.Reply, "451 4.7.5 ") && strings.HasSuffix(to.Reply, roots.Untrusted):
+		case strings.HasPrefix(to.Reply, "451 4.7.5 ") && strings.HasSuffix(to.Reply, upstream.Untrusted):
 			w.tried.Add(strings.ToLower(to.To.Domain()), r.Time)
 		case cmp.Or(to.Verdict, r.Verdict) == stream.Delivered && !to.Earlier:
 			w.tried.Remove(strings.ToLower(to.To.Domain()))
@@ -64,6 +64,6 @@ func (w untrustedWatch) listProblems(now time.Time) []problem.Problem {
 		Code: problem.ServerUntrusted,
 		What: "Outgoing mail for these domains waits, as a server's certificate is not trusted: " + named,
 		Remedy: "Your mail server tries again, until it bounces the mail. Often only the owner of the recipients' server, or of your smart host, " +
-			"can correct the certificate. But if it is from a public CA whose root is missing here, " + roots.AddRoot + ".",
+			"can correct the certificate. But if it is from a public CA whose root is missing here, " + upstream.AddRoot + ".",
 	}}
 }

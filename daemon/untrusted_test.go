@@ -10,7 +10,7 @@ import (
 	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream"
-	"sluice/stream/tls/roots"
+	"sluice/stream/upstream"
 )
 
 func TestUntrustedWatch(t *testing.T) {
@@ -30,10 +30,10 @@ func TestUntrustedWatch(t *testing.T) {
 		}
 	}
 	send("slow.test", stream.DeferredByServer, "451 4.4.1 Recipient's server is slow to answer")
-	send("picky.test", stream.RefusedByServer, "550 5.7.1 Your "+roots.Untrusted)
+	send("picky.test", stream.RefusedByServer, "550 5.7.1 Your "+upstream.Untrusted)
 	want(0, "")
 	for n := range 7 {
-		send(fmt.Sprintf("D%d.test", n), stream.DeferredByServer, "451 4.7.5 MTA-STS demands TLS, but "+roots.Untrusted)
+		send(fmt.Sprintf("D%d.test", n), stream.DeferredByServer, "451 4.7.5 MTA-STS demands TLS, but "+upstream.Untrusted)
 	}
 	send("d1.test", stream.Delivered, "250 ok")
 	want(time.Hour, "d0.test, d2.test, d3.test, d4.test, d5.test and 1 more")

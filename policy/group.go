@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-
-	"sluice/policy/group"
 )
 
 // A Group gives some mailboxes of a tenant a level of settings, between their domain's and their own. A mailbox
@@ -52,20 +50,20 @@ func (b *builder) addGroups(tenant string, level *Level, base *Scope, path strin
 	if len(level.Groups) == 0 {
 		return nil
 	}
-	if len(level.Groups) > group.Most {
-		b.fail(path+"groups", fmt.Sprintf("more than %d groups", group.Most))
+	if len(level.Groups) > MostGroups {
+		b.fail(path+"groups", fmt.Sprintf("more than %d groups", MostGroups))
 		return nil
 	}
 	set := &groupSet{tenant: tenant, base: new(*base), byName: map[string]*knownGroup{}, scopes: map[memberKey]*Scope{}}
 	for i := range level.Groups {
 		g := &knownGroup{Group: &level.Groups[i], rank: i, path: index(path+"groups", i)}
 		switch {
-		case !group.IsName(g.Name):
-			b.fail(g.path+".name", group.NameRule)
+		case !IsGroupName(g.Name):
+			b.fail(g.path+".name", GroupNameRule)
 		case set.byName[g.Name] != nil:
 			b.fail(g.path+".name", "another group has this name")
 		default:
-			own := b.edited(group.Owner(tenant, g.Name), &g.Level)
+			own := b.edited(GroupOwner(tenant, g.Name), &g.Level)
 			g.place = place{own, Source{tenant, g.Name}, b.lay(set.base, tenant, own, g.path).values}
 			set.byName[g.Name] = g
 		}
@@ -231,7 +229,7 @@ func (s *Snapshot) LevelsOf(owner string) []string {
 	levels := Levels(owner, s.TenantOf(DomainOf(owner)))
 	if m, err := ParseMailbox(owner); err == nil {
 		if set, g := s.findGroup(m); g != nil {
-			return slices.Insert(levels, len(levels)-1, group.Owner(set.tenant, g.Name))
+			return slices.Insert(levels, len(levels)-1, GroupOwner(set.tenant, g.Name))
 		}
 	}
 	return levels

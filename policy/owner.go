@@ -2,8 +2,6 @@ package policy
 
 import (
 	"strings"
-
-	"sluice/policy/group"
 )
 
 // An owner is what settings or mail belong to. It is a text in lower case with A-labels: an address
@@ -28,7 +26,7 @@ func Levels(owner, tenant string) []string {
 	if isTenant {
 		tenant = name
 	}
-	if of, _, isGroup := group.ParseOwner(owner); isGroup {
+	if of, _, isGroup := ParseGroupOwner(owner); isGroup {
 		return append(Levels(TenantOwner+of, ""), owner)
 	}
 	if tenant != "" {

@@ -6,8 +6,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-
-	"sluice/policy/group"
 )
 
 // ErrShared is returned by WithTenants if a change may affect other tenants. Use New then.
@@ -127,7 +125,7 @@ func (c *change) isConfined(own *Settings) bool {
 			if !c.names[name] {
 				return false
 			}
-		} else if tenant, _, isGroup := group.ParseOwner(owner); isGroup {
+		} else if tenant, _, isGroup := ParseGroupOwner(owner); isGroup {
 			if !c.names[tenant] {
 				return false
 			}

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"iter"
 	"strings"
-
-	"sluice/policy/group"
 )
 
 // Values are the settings that people can see and change, with all levels merged. They are made in
@@ -68,7 +66,7 @@ type place struct {
 // placeOf returns the place of an owner, and true. For an owner without one it returns the nearest
 // place above it, and false.
 func (s *Snapshot) placeOf(owner string) (p *place, own bool) {
-	if tenant, name, isGroup := group.ParseOwner(owner); isGroup {
+	if tenant, name, isGroup := ParseGroupOwner(owner); isGroup {
 		return s.groupPlace(tenant, name)
 	}
 	name, isTenant := strings.CutPrefix(owner, TenantOwner)
@@ -163,7 +161,7 @@ func (s *Snapshot) Owners() iter.Seq[string] {
 		withGroups := func(tenant string) bool {
 			if set := s.groupsOf(tenant); set != nil {
 				for name := range set.byName {
-					if !yield(group.Owner(tenant, name)) {
+					if !yield(GroupOwner(tenant, name)) {
 						return false
 					}
 				}

@@ -9,14 +9,13 @@ import (
 	"sluice/filter/sender"
 	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/inquiry"
 	"sluice/stream/upstream"
 )
 
 // Ask asks a server of a route whether it accepts mail for a mailbox, and returns its
 // reply to RCPT. If there is none, the Reply is ours and says why. No message follows.
 // series shares a transaction with other calls, and the caller closes it. It may be nil.
-func (s *Server) Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox, series *inquiry.Series) wire.Reply {
+func (s *Server) Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox, series *Inquiry) wire.Reply {
 	s.init()
 	var asker *upstream.Client
 	if rt.Identity == policy.IdentityProxyV1 || rt.Identity == policy.IdentityProxyV2 {
@@ -24,7 +23,7 @@ func (s *Server) Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox, s
 		asker = &upstream.Client{Addr: thisHost, Local: thisHost}
 	}
 	if series == nil {
-		series = new(inquiry.Series)
+		series = new(Inquiry)
 		defer series.Close()
 	}
 	return series.Offer(ctx, rt, to, s.servers.Deliver(&s.Setup().Servers, rt, wire.Mail{Size: -1}, asker))

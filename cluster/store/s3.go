@@ -20,8 +20,6 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
-
-	"sluice/cluster/store/checksum"
 )
 
 const (
@@ -105,7 +103,7 @@ func (r roleKeys) RetrieveWithCredContext(cc *credentials.CredContext) (credenti
 func (b *bucket) Name() string { return b.name }
 
 func (b *bucket) Put(ctx context.Context, name string, data []byte) error {
-	sums := checksum.Of(ctx, data) // the server refuses damaged data
+	sums := findSums(ctx, data) // the server refuses damaged data
 	done, err := b.client.PutObject(ctx, b.bucket, b.prefix+name, bytes.NewReader(data), int64(len(data)),
 		base64.StdEncoding.EncodeToString(sums.MD5[:]), hex.EncodeToString(sums.SHA256[:]),
 		minio.PutObjectOptions{ContentType: "application/octet-stream", DisableContentSha256: true})

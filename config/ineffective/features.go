@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // A feature is off until a level turns it on.
@@ -57,7 +56,7 @@ func (l *level) uses(f *feature) bool {
 // widen returns an owner below which are all levels that share recipients with this one. Groups and patterns cut
 // across domains.
 func (l *level) widen() string {
-	if tenant, _, isGroup := group.ParseOwner(l.owner); isGroup {
+	if tenant, _, isGroup := policy.ParseGroupOwner(l.owner); isGroup {
 		return policy.TenantOwner + tenant
 	}
 	if policy.IsPattern(l.owner) {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // checkReach lists settings that apply to no recipient. A whole level is never idle: it may still name a contact, or apply
@@ -53,7 +52,7 @@ func isPositive[T int | float64](n *T) bool { return n != nil && *n > 0 }
 
 // checkMembers lists the members of a group who do not get its settings.
 func (l *level) checkMembers() {
-	tenant, name, isGroup := group.ParseOwner(l.owner)
+	tenant, name, isGroup := policy.ParseGroupOwner(l.owner)
 	if !isGroup {
 		return
 	}

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // A Setting is an entry of the list.
@@ -107,7 +106,7 @@ func (r *Review) ListOf(owner string) []Setting {
 	all := r.checkLevel(owner)
 	if own, _ := r.Policy.Own(owner); own != nil {
 		for i := range own.Groups {
-			all = append(all, r.checkLevel(group.Owner(strings.TrimPrefix(owner, policy.TenantOwner), own.Groups[i].Name))...)
+			all = append(all, r.checkLevel(policy.GroupOwner(strings.TrimPrefix(owner, policy.TenantOwner), own.Groups[i].Name))...)
 		}
 	}
 	return sorted(all)
@@ -208,7 +207,7 @@ func (l *level) mailbox() (m policy.Mailbox, ok bool) {
 
 // hasDomain reports whether the owner is a mailbox, a domain or a pattern of domains.
 func (l *level) hasDomain() bool {
-	return !strings.HasPrefix(l.owner, policy.TenantOwner) && !group.IsOwner(l.owner)
+	return !strings.HasPrefix(l.owner, policy.TenantOwner) && !policy.IsGroupOwner(l.owner)
 }
 
 // inherit returns the value of the first level that has one.

@@ -13,7 +13,6 @@ import (
 	"sluice/config/tenant/ruleset"
 	"sluice/policy"
 	"sluice/policy/banlist"
-	groups "sluice/policy/group"
 	"sluice/policy/mailaddr"
 	"sluice/policy/routing"
 )
@@ -226,7 +225,7 @@ func routed(parts []part, s *policy.Snapshot) (left []part, refused []refusal) {
 
 // isGone reports whether p is about a domain that gets no mail any more.
 func (p part) isGone(s *policy.Snapshot) bool {
-	return p.kind != domainNumber && !groups.IsOwner(p.owner) && (p.whose != tenants || p.kind == aliasNumber) && s.Route(p.domain()) == nil
+	return p.kind != domainNumber && !policy.IsGroupOwner(p.owner) && (p.whose != tenants || p.kind == aliasNumber) && s.Route(p.domain()) == nil
 }
 
 func (p part) same(q part) bool {
@@ -286,7 +285,7 @@ func nameLowerLevel(err error, owner string) string {
 	}
 	const words = ", together with the own thresholds of "
 	switch m := levelInPath.FindStringSubmatch(first.Path); {
-	case m == nil, m[2] == owner, m[1] == "tenants" && owner != policy.Everybody, m[1] == "groups" && groups.IsOwner(owner):
+	case m == nil, m[2] == owner, m[1] == "tenants" && owner != policy.Everybody, m[1] == "groups" && policy.IsGroupOwner(owner):
 		return ""
 	case m[1] == "tenants":
 		return words + "a tenant"

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"sluice/policy"
-	groups "sluice/policy/group"
 	"sluice/policy/routing"
 )
 
@@ -78,7 +77,7 @@ type belowIndex struct {
 
 // note adds new records of an owner.
 func (x *belowIndex) note(owner string, p packed) {
-	if tenant, _, isGroup := groups.ParseOwner(owner); isGroup {
+	if tenant, _, isGroup := policy.ParseGroupOwner(owner); isGroup {
 		x.add(groupsPrefix+tenant, owner)
 	} else if !strings.HasPrefix(owner, policy.TenantOwner) && strings.Contains(owner, "@") {
 		x.add(policy.DomainOf(owner), owner)

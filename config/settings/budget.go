@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"sluice/policy"
-	groups "sluice/policy/group"
 )
 
 const (
@@ -25,7 +24,7 @@ type sizeIndex struct {
 
 // holderOf returns the domain, or the tenant as an owner, under which an owner's records are counted.
 func holderOf(owner string) string {
-	if tenant, _, isGroup := groups.ParseOwner(owner); isGroup {
+	if tenant, _, isGroup := policy.ParseGroupOwner(owner); isGroup {
 		return policy.TenantOwner + tenant
 	}
 	if strings.HasPrefix(owner, policy.TenantOwner) {

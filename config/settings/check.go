@@ -12,7 +12,6 @@ import (
 	"unicode/utf8"
 
 	"sluice/policy"
-	groups "sluice/policy/group"
 	"sluice/policy/mailaddr"
 )
 
@@ -58,7 +57,7 @@ func normal(c Change) (Change, *kind, error) {
 	if err != nil {
 		return c, nil, err
 	}
-	if k.owners&whose == 0 || groups.IsOwner(owner) && !groups.CanHave(k.name) {
+	if k.owners&whose == 0 || policy.IsGroupOwner(owner) && !policy.GroupCanHave(k.name) {
 		return c, nil, invalid("owner", "this owner cannot have such a setting")
 	}
 	c.Owner = owner
@@ -78,8 +77,8 @@ func normalOwner(text string) (owner string, whose owners, err error) {
 			return "", 0, invalid("owner", "not the name of a tenant")
 		}
 		return text, tenants, nil
-	case groups.IsOwner(text):
-		tenant, _, _ := groups.ParseOwner(text)
+	case policy.IsGroupOwner(text):
+		tenant, _, _ := policy.ParseGroupOwner(text)
 		_, _, err = normalOwner(policy.TenantOwner + tenant)
 		return text, domains, err
 	case strings.Contains(text, "@"):

@@ -9,7 +9,6 @@ import (
 
 	lists "sluice/config/tenant/mailboxes"
 	"sluice/policy"
-	groups "sluice/policy/group"
 	"sluice/policy/tenure"
 )
 
@@ -252,10 +251,10 @@ func (f *following) rename(name, holder string) *deed {
 		}
 	}
 	for _, g := range f.book.below.of(groupsPrefix + from) {
-		_, own, _ := groups.ParseOwner(g)
+		_, own, _ := policy.ParseGroupOwner(g)
 		for r, rest := recordsOf(&f.book.memory, g).next(); r.raw != nil; r, rest = rest.next() {
 			if r.isSetting(f.now) {
-				f.carry(g, groups.Owner(name, own), r, string(r.value))
+				f.carry(g, policy.GroupOwner(name, own), r, string(r.value))
 			}
 		}
 	}

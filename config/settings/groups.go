@@ -7,17 +7,16 @@ import (
 
 	lists "sluice/config/tenant/mailboxes"
 	"sluice/policy"
-	groups "sluice/policy/group"
 )
 
-// As an owner, a group has the type of a domain, with fewer kinds. See package group.
+// As an owner, a group has the type of a domain, with fewer kinds. See policy.GroupCanHave.
 
 // groupsPrefix sets a tenant's groups apart from its domains in a belowIndex.
 const groupsPrefix = "groups "
 
 // tenantIfGroup returns the tenant of a group, with which it changes hands, and other owners as they are.
 func tenantIfGroup(owner string) string {
-	if tenant, _, is := groups.ParseOwner(owner); is {
+	if tenant, _, is := policy.ParseGroupOwner(owner); is {
 		return policy.TenantOwner + tenant
 	}
 	return owner

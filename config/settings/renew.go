@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"sluice/policy"
-	groups "sluice/policy/group"
 )
 
 // A view is the file's settings with the records that have been applied.
@@ -160,7 +159,7 @@ func (b *Book) regionOf(v *view, dirty map[string]bool, changes []checked) *regi
 			tenants[name] = tenants[name] || routes
 			continue
 		}
-		if name, _, isGroup := groups.ParseOwner(owner); isGroup {
+		if name, _, isGroup := policy.ParseGroupOwner(owner); isGroup {
 			tenants[name] = tenants[name] || routes
 			continue
 		}
@@ -210,7 +209,7 @@ func (v *view) tenantOf(p part) string {
 	if name, is := strings.CutPrefix(p.owner, policy.TenantOwner); is && (name != "" || p.kind != aliasNumber) {
 		return name
 	}
-	if name, _, isGroup := groups.ParseOwner(p.owner); isGroup {
+	if name, _, isGroup := policy.ParseGroupOwner(p.owner); isGroup {
 		return name
 	}
 	return v.snapshot.TenantOf(p.domain())

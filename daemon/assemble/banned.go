@@ -10,7 +10,6 @@ import (
 	"sluice/filter/links/pastedlink"
 	"sluice/filter/sites"
 	"sluice/filter/sites/gateway"
-	"sluice/filter/sites/sharedhost"
 	"sluice/mail/dnsname"
 	"sluice/policy"
 	"sluice/policy/banlist"
@@ -34,7 +33,7 @@ func (l *Loaded) DoubtLink(in *policy.Snapshot, tenant, host string) string {
 	switch {
 	case slices.ContainsFunc(own, isOwn) || tenant == "" && in.TenantOf(host) != "":
 		return banlist.OwnDomain
-	case sharedhost.Is(cmp.Or(l.KnownSites, sites.Default()), host, dnsname.Domain(host)), gateway.IsCounter(host):
+	case sites.IsSharedHost(cmp.Or(l.KnownSites, sites.Default()), host, dnsname.Domain(host)), gateway.IsCounter(host):
 		return banlist.SharedHost
 	}
 	return ""

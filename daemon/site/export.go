@@ -19,7 +19,6 @@ import (
 	"sluice/console/lesson"
 	"sluice/policy"
 	"sluice/policy/banlist"
-	"sluice/policy/group"
 	"sluice/policy/routing"
 	"sluice/policy/tenure"
 )
@@ -106,7 +105,7 @@ func (s *Site) Export(tenant string, at func(owner string) backend.Values) (stri
 	depth := func(owner string) int { return len(policy.Levels(owner, "any")) } // as policy lays them
 	for _, owner := range slices.SortedFunc(maps.Keys(changed), func(a, b string) int { return cmp.Or(depth(a)-depth(b), cmp.Compare(a, b)) }) {
 		name, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
-		if of, _, isGroup := group.ParseOwner(owner); isGroup {
+		if of, _, isGroup := policy.ParseGroupOwner(owner); isGroup {
 			name = of
 		} else if !isTenant {
 			name = s.Policy().TenantOf(policy.DomainOf(owner))
@@ -172,7 +171,7 @@ func sectionOf(all map[string]section, tenant string) section {
 
 // addOwner adds an owner's changes, at the place where the file has his settings.
 func (e *exporter) addOwner(l *exportedLevel, records map[string][]settings.Record) {
-	if _, name, isGroup := group.ParseOwner(l.owner); isGroup {
+	if _, name, isGroup := policy.ParseGroupOwner(l.owner); isGroup {
 		e.addGroup(l, name, records)
 		return
 	}

@@ -16,7 +16,7 @@ import (
 	"sluice/policy"
 	"sluice/quarantine/vault"
 	"sluice/quarantine/vault/vaultmail"
-	"sluice/stream/inquiry"
+	"sluice/stream"
 )
 
 // warningsOf makes a request, and returns the warnings of its answer as one text.
@@ -281,7 +281,7 @@ func TestAliasDomainsListsClaimNothing(t *testing.T) {
 // A strictServer knows only the mailboxes whose names begin with a k.
 type strictServer struct{ refusals *int }
 
-func (s strictServer) Ask(_ context.Context, _ *policy.Route, to policy.Mailbox, _ *inquiry.Series) wire.Reply {
+func (s strictServer) Ask(_ context.Context, _ *policy.Route, to policy.Mailbox, _ *stream.Inquiry) wire.Reply {
 	if strings.HasPrefix(to.Local, "k") {
 		return wire.Reply{Code: 250}
 	}

@@ -20,7 +20,6 @@ import (
 	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream"
-	"sluice/stream/inquiry"
 	"sluice/tracking"
 )
 
@@ -31,7 +30,7 @@ type emptyServer struct {
 	tarpit  time.Duration // is added to that moment
 }
 
-func (s *emptyServer) Ask(ctx context.Context, _ *policy.Route, to policy.Mailbox, _ *inquiry.Series) wire.Reply {
+func (s *emptyServer) Ask(ctx context.Context, _ *policy.Route, to policy.Mailbox, _ *stream.Inquiry) wire.Reply {
 	s.asked.Add(1)
 	if !pace.Sleep(ctx, time.Millisecond+s.tarpit) {
 		return wire.ReplyUnreachable

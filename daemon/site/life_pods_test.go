@@ -28,7 +28,6 @@ import (
 	"sluice/quarantine/vault/vaultaccess"
 	"sluice/quarantine/vault/vaultmail"
 	"sluice/stream"
-	"sluice/stream/inquiry"
 	"sluice/tracking"
 )
 
@@ -243,7 +242,7 @@ func (l *life) take(_ context.Context, m stream.Sending) ([]wire.Reply, error) {
 
 type acceptingServer struct{}
 
-func (acceptingServer) Ask(context.Context, *policy.Route, policy.Mailbox, *inquiry.Series) wire.Reply {
+func (acceptingServer) Ask(context.Context, *policy.Route, policy.Mailbox, *stream.Inquiry) wire.Reply {
 	return wire.Reply{Code: 250}
 }
 

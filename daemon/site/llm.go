@@ -10,7 +10,6 @@ import (
 	"sluice/filter/llm"
 	"sluice/policy"
 	"sluice/policy/catalog"
-	"sluice/policy/group"
 )
 
 // HasModel implements backend.LanguageModel.
@@ -67,7 +66,7 @@ func (s *Site) listModelOwners(in *policy.Snapshot, tenant string) []string {
 	all := slices.Concat(s.tenantIndex().asking, in.DomainsOf(tenant)) // a domain may have the settings of a pattern
 	all = slices.AppendSeq(all, s.book.Find(backend.LLMKind))
 	for _, name := range s.GroupNames(tenant) {
-		all = append(all, group.Owner(tenant, name))
+		all = append(all, policy.GroupOwner(tenant, name))
 	}
 	if tenant == "" {
 		for r := range s.book.All(backend.LLMKind) {
@@ -85,7 +84,7 @@ func (s *Site) listModelOwners(in *policy.Snapshot, tenant string) []string {
 // findModelSetting returns an owner's tenant, and whether the model is off for the owner.
 func findModelSetting(in *policy.Snapshot, owner string) (tenant string, isOff bool) {
 	tenant, isTenant := strings.CutPrefix(owner, policy.TenantOwner)
-	if of, _, isGroup := group.ParseOwner(owner); isGroup {
+	if of, _, isGroup := policy.ParseGroupOwner(owner); isGroup {
 		tenant = of
 	} else if !isTenant {
 		if policy.IsPattern(owner) {

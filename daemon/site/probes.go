@@ -19,7 +19,7 @@ import (
 	"sluice/mail/dnsname"
 	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/inquiry"
+	"sluice/stream"
 )
 
 const (
@@ -134,7 +134,7 @@ func countRefusals(replies []probeReply) (n int) {
 }
 
 // ask sends a probe, and remembers the reply.
-func (s *Site) ask(ctx context.Context, p probe, series *inquiry.Series) wire.Reply {
+func (s *Site) ask(ctx context.Context, p probe, series *stream.Inquiry) wire.Reply {
 	r := s.Parts.Server.Ask(ctx, p.route, p.recipient(), series)
 	if !isUnanswered(r) {
 		s.probed.add(p, r)
@@ -149,7 +149,7 @@ func isUnanswered(r wire.Reply) bool {
 
 // askSparingly is ask within the limits. If there is no reply, it says why. It does not ask again for a missing
 // postmaster, nor for a reply that has come since the test began.
-func (s *Site) askSparingly(ctx context.Context, series *inquiry.Series, p probe, began time.Time) (r wire.Reply, whyNot string) {
+func (s *Site) askSparingly(ctx context.Context, series *stream.Inquiry, p probe, began time.Time) (r wire.Reply, whyNot string) {
 	recent := s.probed.listRecent(p.server)
 	for _, old := range slices.Backward(recent) {
 		isMissing := old.Class() == 5 && bounce.AcceptsDomain(old.Reply)
@@ -247,7 +247,7 @@ func listProbes(route *policy.Route, domain string) (all []probe) {
 
 // probeServer sends one server its probes, and returns the warnings.
 func (s *Site) probeServer(ctx context.Context, name string, probes []probe, began time.Time) (warnings []string) {
-	var series inquiry.Series
+	var series stream.Inquiry
 	defer series.Close()
 	say := func(format string, args ...any) { warnings = append(warnings, name+" "+fmt.Sprintf(format, args...)) }
 	for i, p := range probes {

@@ -9,13 +9,13 @@ import (
 
 	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/inquiry"
+	"sluice/stream"
 )
 
 // A slowServer never answers in time.
 type slowServer struct{}
 
-func (slowServer) Ask(ctx context.Context, _ *policy.Route, _ policy.Mailbox, _ *inquiry.Series) wire.Reply {
+func (slowServer) Ask(ctx context.Context, _ *policy.Route, _ policy.Mailbox, _ *stream.Inquiry) wire.Reply {
 	<-ctx.Done()
 	return wire.ReplyUnreachable
 }

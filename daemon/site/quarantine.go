@@ -7,7 +7,6 @@ import (
 	"sluice/config/brand"
 	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/policy/group"
 	"sluice/policy/tenure"
 	"sluice/quarantine"
 	"sluice/quarantine/vault/vaultmail"
@@ -113,7 +112,7 @@ func (s *Site) Plans() (all []quarantine.Plan) {
 		if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 			owners = append(owners, in.DomainsOf(name)...)
 			for _, g := range s.GroupNames(name) {
-				owners = append(owners, group.Owner(name, g))
+				owners = append(owners, policy.GroupOwner(name, g))
 			}
 		}
 	}

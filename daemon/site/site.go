@@ -34,7 +34,7 @@ import (
 	"sluice/policy"
 	"sluice/policy/problem"
 	"sluice/quarantine/vault"
-	"sluice/stream/inquiry"
+	"sluice/stream"
 	"sluice/tracking"
 	"sluice/tracking/stats"
 )
@@ -103,7 +103,7 @@ func (s *Site) Manual() fs.FS { return s.Parts.Manual }
 
 // A Server asks mail servers whether they take a recipient. *stream.Server implements it.
 type Server interface {
-	Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox, series *inquiry.Series) wire.Reply
+	Ask(ctx context.Context, rt *policy.Route, to policy.Mailbox, series *stream.Inquiry) wire.Reply
 	Reach(ctx context.Context, rt *policy.Route, domain string) error
 }
 

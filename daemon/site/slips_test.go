@@ -14,7 +14,7 @@ import (
 	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/quarantine/vault"
-	"sluice/stream/inquiry"
+	"sluice/stream"
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 // A typoServer rejects typo@, defers down@, and counts the questions.
 type typoServer struct{ asked *int }
 
-func (s typoServer) Ask(_ context.Context, _ *policy.Route, to policy.Mailbox, _ *inquiry.Series) wire.Reply {
+func (s typoServer) Ask(_ context.Context, _ *policy.Route, to policy.Mailbox, _ *stream.Inquiry) wire.Reply {
 	*s.asked++
 	switch to.Local {
 	case "typo":

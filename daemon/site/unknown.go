@@ -8,7 +8,7 @@ import (
 
 	"sluice/mail/bounce"
 	"sluice/policy"
-	"sluice/stream/inquiry"
+	"sluice/stream"
 )
 
 // maxAddresses is how many mailboxes one test asks for: 100, which every server must take at once (RFC 5321
@@ -19,7 +19,7 @@ const maxAddresses = 100
 func (s *Site) FindUnknown(ctx context.Context, addresses []string) (unknown []string, skipped int) {
 	ctx, cancel := limitProbes(ctx)
 	defer cancel()
-	var series inquiry.Series
+	var series stream.Inquiry
 	defer series.Close()
 	in, asked := s.Policy(), 0
 	began := time.Now().Add(-refusalSpan) // all replies that are remembered count, as people open a page again and again

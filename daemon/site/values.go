@@ -15,7 +15,6 @@ import (
 	"sluice/console/oidc"
 	"sluice/policy"
 	"sluice/policy/catalog"
-	"sluice/policy/group"
 	"sluice/policy/mailaddr"
 	"sluice/quarantine/vault/vaultmail"
 	"sluice/tracking/stats"
@@ -45,7 +44,7 @@ func (s *Site) written(owner string) (*config.Level, policy.Source) {
 		return nil, source
 	case isTenant:
 		return &t.Level, source
-	case group.IsOwner(owner):
+	case policy.IsGroupOwner(owner):
 		for i := range t.Groups {
 			if t.Groups[i].Name == source.Key {
 				return &t.Groups[i].Level, source
@@ -63,7 +62,7 @@ func (s *Site) written(owner string) (*config.Level, policy.Source) {
 func (s *Site) File(owner string) backend.Values {
 	file := s.FilePolicy()
 	v := backend.Values{Aliases: map[string]string{}}
-	if !strings.ContainsAny(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner) {
+	if !strings.ContainsAny(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) && !policy.IsGroupOwner(owner) {
 		v.Servers, v.AliasOf = serversOf(file.Route(owner)), file.MainDomain(owner)
 	}
 	if own, _ := file.Own(owner); own != nil {
@@ -103,7 +102,7 @@ func (s *Site) InForce(owner string) backend.Values {
 	if _, err := policy.NormalDomain(owner); err == nil {
 		v.AliasOf = in.MainDomain(owner)
 	}
-	if !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner) {
+	if !strings.HasPrefix(owner, policy.TenantOwner) && !policy.IsGroupOwner(owner) {
 		v.Servers = serversOf(in.Route(policy.DomainOf(owner)))
 	}
 	return v

@@ -7,7 +7,6 @@ import (
 
 	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // KeepsCopies reports whether a mailbox's mail gets copies, or that of any mailbox of another owner.
@@ -30,7 +29,7 @@ func (s *Site) KeepsCopies(owner string) bool {
 	if name != "" {
 		terms = nil
 		for _, g := range s.GroupNames(name) {
-			candidates = append(candidates, slices.Values([]string{group.Owner(name, g)}))
+			candidates = append(candidates, slices.Values([]string{policy.GroupOwner(name, g)}))
 		}
 		for _, domain := range in.DomainsOf(name) {
 			terms = append(terms, "copies "+domain)
@@ -42,7 +41,7 @@ func (s *Site) KeepsCopies(owner string) bool {
 	for _, owners := range candidates {
 		for other := range owners {
 			if on := setting(other); on != nil && *on {
-				if of, _, _ := group.ParseOwner(other); name == "" || other == owner || of == name || !strings.HasPrefix(other, policy.TenantOwner) && in.TenantOf(policy.DomainOf(other)) == name {
+				if of, _, _ := policy.ParseGroupOwner(other); name == "" || other == owner || of == name || !strings.HasPrefix(other, policy.TenantOwner) && in.TenantOf(policy.DomainOf(other)) == name {
 					return true
 				}
 			}

@@ -11,7 +11,6 @@ import (
 
 	"sluice/config"
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // WrittenKeys implements backend.OwnPolicy.
@@ -22,7 +21,7 @@ func (s *Site) WrittenKeys(owner string) map[string]any {
 	_, at := s.written(owner)
 	index := s.tenantIndex()
 	switch {
-	case group.IsOwner(owner):
+	case policy.IsGroupOwner(owner):
 		return findGroup(index.dumpTenant(at.Tenant)["groups"], at.Key)
 	case !strings.HasPrefix(owner, policy.TenantOwner):
 		return index.dumpEntry(owner, at)
@@ -90,7 +89,7 @@ func parseDump(text string) section {
 // findGivenGroup returns the keys of a group, if people have replaced the groups of its tenant.
 func (s *Site) findGivenGroup(owner string) (keys section, ok bool) {
 	var groups any
-	tenant, name, ok := group.ParseOwner(owner)
+	tenant, name, ok := policy.ParseGroupOwner(owner)
 	ok = ok && json.Unmarshal([]byte(s.store().Value(policy.TenantOwner+tenant, "groups")), &groups) == nil
 	return findGroup(groups, name), ok
 }

@@ -4,7 +4,6 @@ import (
 	"sluice/filter"
 	"sluice/filter/sender"
 	"sluice/filter/sites"
-	"sluice/filter/sites/sharedhost"
 	"sluice/mail/dnsname"
 )
 
@@ -18,7 +17,7 @@ func findOwnSite(known *sites.List, recipients []filter.Recipient) (own string) 
 		}
 		own = site
 	}
-	if sharedhost.Is(known, own, dnsname.Domain(own)) {
+	if sites.IsSharedHost(known, own, dnsname.Domain(own)) {
 		return ""
 	}
 	return own

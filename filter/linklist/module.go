@@ -9,7 +9,6 @@ import (
 
 	"sluice/filter"
 	"sluice/filter/sites"
-	"sluice/filter/sites/sharedhost"
 	"sluice/mail/dnsname"
 	"sluice/policy"
 	"sluice/policy/catalog"
@@ -85,10 +84,10 @@ func (s *scanner) check(link filter.Link) {
 // rarely match, and cost less than isShared.
 func (s *scanner) match(e *edition, a address, domain string) string {
 	// The front page of a shared host is that host, and there the query often says whose page it is.
-	if e.has(a.hash()) && (a.path != "/" || a.query != "" || !sharedhost.Is(s.Sites, a.host, domain)) {
+	if e.has(a.hash()) && (a.path != "/" || a.query != "" || !sites.IsSharedHost(s.Sites, a.host, domain)) {
 		return "url"
 	}
-	if a.query != "" && e.has(address{host: a.host, port: a.port, path: a.path}.hash()) && !sharedhost.Is(s.Sites, a.host, domain) {
+	if a.query != "" && e.has(address{host: a.host, port: a.port, path: a.path}.hash()) && !sites.IsSharedHost(s.Sites, a.host, domain) {
 		return "url"
 	}
 	for listed := range climb(a.host, domain) {
@@ -96,7 +95,7 @@ func (s *scanner) match(e *edition, a address, domain string) string {
 			continue
 		}
 		for name := range climb(a.host, listed) {
-			if sharedhost.Is(s.Sites, name, domain) {
+			if sites.IsSharedHost(s.Sites, name, domain) {
 				return ""
 			}
 		}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"sluice/cluster/store"
-	"sluice/cluster/store/checksum"
 )
 
 const (
@@ -72,7 +71,7 @@ type change struct {
 
 // startPut begins to write an object. data must never change afterwards.
 func (v *Vault) startPut(path string, data []byte) *change {
-	return v.startChange(checksum.Share(v.life, data), cap(data), nil, func(ctx context.Context, s store.Store) error { return s.Put(ctx, path, data) })
+	return v.startChange(store.ShareSums(v.life, data), cap(data), nil, func(ctx context.Context, s store.Store) error { return s.Put(ctx, path, data) })
 }
 
 // startDelete begins to delete an object. If put is not nil, each store is asked only after it has answered that

@@ -14,7 +14,6 @@ import (
 	"sluice/mail/dns"
 	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/tls/roots"
 )
 
 // A CheckResult is what Check found at one server of a route.
@@ -177,8 +176,8 @@ func remedy(fault *dialError) string {
 	}
 	if _, is := errors.AsType[x509.UnknownAuthorityError](fault); is {
 		// ca would replace all other roots, and a public CA's keys change.
-		if e, is := errors.AsType[*tls.CertificateVerificationError](fault); is && roots.IsFromPublicCA(e.UnverifiedCertificates[0]) {
-			return "the certificate is from a public CA, so leave out ca and pins; " + roots.DescribeRemedy(e.UnverifiedCertificates)
+		if e, is := errors.AsType[*tls.CertificateVerificationError](fault); is && IsFromPublicCA(e.UnverifiedCertificates[0]) {
+			return "the certificate is from a public CA, so leave out ca and pins; " + DescribeRootRemedy(e.UnverifiedCertificates)
 		}
 		return "set ca to the file of the CA that signed the certificate, or tls: pin"
 	}

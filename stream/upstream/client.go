@@ -19,7 +19,6 @@ import (
 	"sluice/internal/conn"
 	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/upstream/proxyheader"
 )
 
 // A Client is the SMTP client that sent us the mail. A route may pass its identity on to the
@@ -133,7 +132,7 @@ func (u *session) appendXForward(b []byte) ([]byte, int) {
 // client it declares the connection our own.
 func proxyHeader(version byte, client *Client, ours *conn.Conn) ([]byte, error) {
 	if !client.hasAddresses() {
-		return proxyheader.FormatOwn(version, ours.LocalAddr(), ours.RemoteAddr())
+		return FormatOwnProxyHeader(version, ours.LocalAddr(), ours.RemoteAddr())
 	}
 	from := netip.AddrPortFrom(client.Addr.Addr().Unmap().WithZone(""), client.Addr.Port())
 	to := netip.AddrPortFrom(client.Local.Addr().Unmap().WithZone(""), client.Local.Port())

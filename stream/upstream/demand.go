@@ -13,7 +13,6 @@ import (
 	"sluice/policy"
 	"sluice/stream/tls/dane"
 	"sluice/stream/tls/mtasts"
-	"sluice/stream/tls/roots"
 )
 
 // tlsEncrypt demands STARTTLS with any certificate. That is due to a host whose TLSA records are all
@@ -153,7 +152,7 @@ func describeTLSFault(fault *dialError) string {
 	}
 	switch {
 	case isAboutCertificates(fault):
-		return roots.Untrusted
+		return Untrusted
 	case fault.stage == atStartTLS:
 		return "STARTTLS failed"
 	case errors.Is(fault, errHandshake):

@@ -14,7 +14,6 @@ import (
 	"sluice/internal/conn"
 	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/stream/upstream/hosted"
 )
 
 // distrustSpan is how long a host is not used after octets followed its reply to
@@ -143,7 +142,7 @@ func (p *Servers) addresses(ctx context.Context, pl *pool) ([]netip.Addr, error)
 //
 // QUIRK: Microsoft 365 has AAAA records, but its connectors know a gateway only by IPv4 addresses.
 func (pl *pool) prefersIPv4() bool {
-	return !pl.route.SourceAddress.IsValid() && hosted.Find(pl.name, pl.route.TLSName) == hosted.Microsoft
+	return !pl.route.SourceAddress.IsValid() && FindProvider(pl.name, pl.route.TLSName) == Microsoft
 }
 
 // hangsAgain reports whether IPv4 has not answered in time, after it had failed for the session before too. That is no passing

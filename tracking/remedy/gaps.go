@@ -11,7 +11,6 @@ import (
 
 	"sluice/config/settings"
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // A Block is an entry that is on an owner's block list.
@@ -164,16 +163,16 @@ func parseBlock(b Block) parsedBlock {
 func isTenant(owner string) bool { return strings.HasPrefix(owner, policy.TenantOwner) }
 
 func isMailbox(owner string) bool {
-	return strings.Contains(owner, "@") && !isTenant(owner) && !group.IsOwner(owner)
+	return strings.Contains(owner, "@") && !isTenant(owner) && !policy.IsGroupOwner(owner)
 }
 
 func isDomain(owner string) bool {
-	return owner != Commands && !isMailbox(owner) && !isTenant(owner) && !group.IsOwner(owner)
+	return owner != Commands && !isMailbox(owner) && !isTenant(owner) && !policy.IsGroupOwner(owner)
 }
 
 // isBelow reports whether an owner's lists come before those of another, for some mailboxes.
 func (s *gapSearch) isBelow(owner, above string) bool {
-	switch tenant, _, isGroup := group.ParseOwner(owner); {
+	switch tenant, _, isGroup := policy.ParseGroupOwner(owner); {
 	case owner == above, owner == policy.Everybody:
 		return false
 	case above == policy.Everybody, above == Commands:
@@ -231,7 +230,7 @@ func (s *gapSearch) findInactive(above string, settled []string) {
 		}
 	}
 	for _, owner := range settled { // no address stands for a group
-		if group.IsOwner(owner) {
+		if policy.IsGroupOwner(owner) {
 			if cause := s.tryGroup(owner, owner == above); cause != "" && !s.found[Gap{Owner: above, Why: cause}] {
 				s.found[Gap{Owner: owner, Why: cause}] = true
 			}
@@ -266,7 +265,7 @@ func (s *gapSearch) tryGroup(owner string, inherited bool) Cause {
 	if !inherited {
 		return ""
 	}
-	tenant, _, _ := group.ParseOwner(owner)
+	tenant, _, _ := policy.ParseGroupOwner(owner)
 	for _, domain := range s.listSettled(policy.TenantOwner + tenant) {
 		if isDomain(domain) && s.isBelow(owner, domain) {
 			if cause := s.tryBlock(makeAddress(domain)); cause != "" {
@@ -308,7 +307,7 @@ func (s *gapSearch) listNear(above string) iter.Seq[string] {
 	if isMailbox(above) {
 		return slices.Values([]string{})
 	}
-	if tenant, _, isGroup := group.ParseOwner(above); isGroup || above == Commands {
+	if tenant, _, isGroup := policy.ParseGroupOwner(above); isGroup || above == Commands {
 		above = policy.TenantOwner + tenant
 	}
 	return s.People.OwnersNear(above)
@@ -334,7 +333,7 @@ func (s *gapSearch) withMailboxes(above string, owners []string, others iter.Seq
 			if _, isKnown := isDomainBelow[domain]; !isKnown {
 				isDomainBelow[domain] = domain == above || s.isBelow(domain, above)
 			}
-			isBelow := isDomainBelow[domain] || group.IsOwner(above) && s.isBelow(owner, above)
+			isBelow := isDomainBelow[domain] || policy.IsGroupOwner(above) && s.isBelow(owner, above)
 			// The records of an address that has become an alias do not count.
 			if to := makeAddress(owner); isBelow && s.Policy.Person(to) == to && !yield(owner) {
 				return

@@ -15,7 +15,6 @@ import (
 	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream/upstream"
-	"sluice/stream/upstream/hosted"
 )
 
 // A RecipientProblem is a line of "check-config --connect" about a server that has not accepted mail for its domain.
@@ -115,10 +114,10 @@ func offerPostmasters(ctx context.Context, servers *upstream.Servers, settings *
 		if reply.Class() == 2 || bounce.IsNoMailbox(reply, bounce.AtRCPT) {
 			continue
 		}
-		provider := hosted.Find(server, d.route.TLSName)
+		provider := upstream.FindProvider(server, d.route.TLSName)
 		text := fmt.Sprintf("it refuses %s with %q. %s", to, bounce.FormatReply(reply), admissions[provider])
 		found = append(found, RecipientProblem{server, to, reply.Class() != 5, text})
-		if provider == hosted.None {
+		if provider == upstream.NoProvider {
 			break // that leaves tries for after the repair
 		}
 	}

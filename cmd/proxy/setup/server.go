@@ -19,9 +19,7 @@ import (
 
 	"sluice/internal/manual"
 	"sluice/mail/dns"
-	"sluice/stream/tls/roots"
-	"sluice/stream/upstream/hosted"
-	"sluice/stream/upstream/proxyheader"
+	"sluice/stream/upstream"
 )
 
 // A server is the mail server behind Sluice, with the route's settings for it.
@@ -42,20 +40,20 @@ type server struct {
 }
 
 // isMicrosoft reports whether the server is Microsoft 365, which takes mail with a changed subject for forged.
-func (s *server) isMicrosoft() bool { return s.provider() == hosted.Microsoft }
+func (s *server) isMicrosoft() bool { return s.provider() == upstream.Microsoft }
 
-func (s *server) provider() hosted.Provider { return hosted.Find(s.Address, s.TLSName) }
+func (s *server) provider() upstream.Provider { return upstream.FindProvider(s.Address, s.TLSName) }
 
 // admissions say how a server is made to accept mail from Sluice.
-var admissions = map[hosted.Provider]string{
-	hosted.None:      "Let the server accept this domain's mail from this host.",
-	hosted.Microsoft: "Microsoft needs a connector with this host's IPv4 address before the MX moves: see " + manual.Folder + "/mail-servers/microsoft-365.md.",
-	hosted.Google:    "Google needs this host's addresses as its inbound gateway before the MX moves: see " + manual.Folder + "/mail-servers/google-workspace.md.",
+var admissions = map[upstream.Provider]string{
+	upstream.NoProvider: "Let the server accept this domain's mail from this host.",
+	upstream.Microsoft:  "Microsoft needs a connector with this host's IPv4 address before the MX moves: see " + manual.Folder + "/mail-servers/microsoft-365.md.",
+	upstream.Google:     "Google needs this host's addresses as its inbound gateway before the MX moves: see " + manual.Folder + "/mail-servers/google-workspace.md.",
 }
 
 // admission returns what the server's provider needs before it gets mail from Sluice, or "" if it has no provider.
 func (s *server) admission() string {
-	if s.provider() == hosted.None {
+	if s.provider() == upstream.NoProvider {
 		return ""
 	}
 	return admissions[s.provider()]
@@ -113,7 +111,7 @@ func (s *server) greet(ctx context.Context, roots *x509.CertPool, ip netip.Addr,
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
 	host, _, _ := net.SplitHostPort(s.Address)
 	if s.needsHeader() {
-		header, err := proxyheader.FormatOwn(proxyVersions[s.Identity], conn.LocalAddr(), conn.RemoteAddr())
+		header, err := upstream.FormatOwnProxyHeader(proxyVersions[s.Identity], conn.LocalAddr(), conn.RemoteAddr())
 		if err == nil {
 			_, err = conn.Write(header)
 		}
@@ -165,13 +163,13 @@ func (s *server) chooseTLS(host string, chain []*x509.Certificate, trusted *x509
 	_, err := leaf.Verify(o)
 	s.TLS = "verify"
 	switch {
-	case err != nil && !roots.IsFromPublicCA(leaf):
+	case err != nil && !upstream.IsFromPublicCA(leaf):
 		sum := sha256.Sum256(leaf.RawSubjectPublicKeyInfo)
 		s.TLS, s.Pin = "pin", hex.EncodeToString(sum[:])
 	case now.After(leaf.NotAfter):
 		s.fault = "expired on " + leaf.NotAfter.Format(time.DateOnly) + ". Renew it"
 	case err != nil:
-		s.fault = fmt.Sprintf("is from a public CA, but cannot be verified (%q). Check that ca-certificates is installed here. Then %s", err.Error(), manual.Locate(roots.DescribeRemedy(chain)))
+		s.fault = fmt.Sprintf("is from a public CA, but cannot be verified (%q). Check that ca-certificates is installed here. Then %s", err.Error(), manual.Locate(upstream.DescribeRootRemedy(chain)))
 	case leaf.VerifyHostname(host) != nil:
 		s.TLSName = chooseName(leaf)
 		if s.TLSName == "" {

@@ -17,7 +17,6 @@ import (
 	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream/upstream"
-	"sluice/stream/upstream/hosted"
 )
 
 // What a server without identity costs, and what helps, in the words of both setup and check-config.
@@ -71,7 +70,7 @@ func narrowRoute(rt *policy.Route, server string) *policy.Route {
 // isAnonymous reports whether a server has answered, and judges mail by our address. XFORWARD changes only its log.
 // A mail store behind LMTP neither bans nor relays, and a provider reads the sender's address from Received.
 func isAnonymous(rt *policy.Route, r upstream.CheckResult) bool {
-	if !r.Works || !strings.Contains(r.Server, ":") || rt.Protocol == policy.LMTP || hosted.Find(r.Server, rt.TLSName) != hosted.None {
+	if !r.Works || !strings.Contains(r.Server, ":") || rt.Protocol == policy.LMTP || upstream.FindProvider(r.Server, rt.TLSName) != upstream.NoProvider {
 		return false
 	}
 	return rt.Identity == policy.IdentityNone || rt.Identity == policy.IdentityXFORWARD ||
@@ -101,7 +100,7 @@ func checkRelaying(ctx context.Context, servers *upstream.Servers, settings *ups
 // provider, which runs no fail2ban, or if tries is nil. The error is a *wire.ReplyError, or that of markTry.
 func offerRecipient(ctx context.Context, servers *upstream.Servers, settings *upstream.Settings, rt *policy.Route, to wire.Path, tries []int) (_ wire.Reply, err error) {
 	mark, server := "", rt.Servers[0].Address
-	if tries != nil && hosted.Find(server, rt.TLSName) == hosted.None {
+	if tries != nil && upstream.FindProvider(server, rt.TLSName) == upstream.NoProvider {
 		if mark, err = markTry(server, tries, time.Now(), listMarkFolders()...); err != nil {
 			return wire.Reply{}, err
 		}

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // groupFormat begins the stored group of an Entry. Its name follows.
@@ -28,7 +27,7 @@ func (e Entry) WithGroupValue(value string) Entry {
 }
 
 func (l List) hasGroup(name string) bool {
-	return group.IsName(name) && (l.Groups == nil || slices.Contains(l.Groups, name))
+	return policy.IsGroupName(name) && (l.Groups == nil || slices.Contains(l.Groups, name))
 }
 
 // GroupsOf returns the group that each source has for a mailbox, or "". Package policy knows which counts.

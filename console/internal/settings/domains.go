@@ -10,7 +10,6 @@ import (
 	"sluice/config/settings"
 	"sluice/console/internal/web"
 	"sluice/policy"
-	"sluice/policy/group"
 	"sluice/policy/routing"
 )
 
@@ -67,7 +66,7 @@ func (v *view) DomainList() *domainList {
 	c, page := v.pages, v.Data.(*SettingsPage)
 	name, isTenant := strings.CutPrefix(page.Owner, policy.TenantOwner)
 	switch {
-	case web.IsMailbox(page.Owner), group.IsOwner(page.Owner), c.rights.Over(v.Call.Who, page.Owner) < web.Admin:
+	case web.IsMailbox(page.Owner), policy.IsGroupOwner(page.Owner), c.rights.Over(v.Call.Who, page.Owner) < web.Admin:
 		return nil
 	case c.backend.TakesDomains("") && c.rights.MaySet(v.Call.Who, policy.Everybody, routing.Domain): // there are no tenants
 		return &domainList{Domains: c.setup.Tenant("").Domains, MayAdd: true}

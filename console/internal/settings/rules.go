@@ -14,7 +14,6 @@ import (
 	"sluice/config/tenant/ruleset"
 	"sluice/console/internal/web"
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // A rulesPage has an owner's rejected file types, exceptions, protected names and own rules.
@@ -268,12 +267,12 @@ func (v *view) GroupMenu() []web.MenuItem {
 	tenant, _ := v.pages.setup.TenantOf(page.Owner)
 	menu := []web.MenuItem{{Words: "Any of " + v.OwnerName(page.Owner)}}
 	for _, name := range v.pages.backend.GroupNames(tenant) {
-		menu = append(menu, web.MenuItem{Value: group.Owner(tenant, name), Words: "A member of the group " + name})
+		menu = append(menu, web.MenuItem{Value: policy.GroupOwner(tenant, name), Words: "A member of the group " + name})
 	}
 	if page.Owner == policy.Everybody {
 		menu[0].Words = "Anybody"
 	}
-	if len(menu) == 1 || !page.Rule.IsNew || web.IsMailbox(page.Owner) || group.IsOwner(page.Owner) {
+	if len(menu) == 1 || !page.Rule.IsNew || web.IsMailbox(page.Owner) || policy.IsGroupOwner(page.Owner) {
 		return nil
 	}
 	return web.Choose(menu, page.Rule.For)

@@ -14,7 +14,6 @@ import (
 	"sluice/console/internal/web"
 	"sluice/internal/language"
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // A section is a tab of Settings.
@@ -58,7 +57,7 @@ func (c *Pages) listSections(q *web.Call, owner string) []section {
 	allowed, isAdmin := c.mayChange(q.Who, owner), c.rights.Over(q.Who, owner) >= web.Admin
 	also := map[string]bool{
 		"spam": true, "points": c.offersKey(q.Who, owner, "rules.any.score"), "rules": isAdmin,
-		"domains":  isAdmin && !web.IsMailbox(owner) && !group.IsOwner(owner),
+		"domains":  isAdmin && !web.IsMailbox(owner) && !policy.IsGroupOwner(owner),
 		"staff":    c.rights.CheckFactors(q) == nil && (strings.HasPrefix(owner, policy.TenantOwner) || owner == q.Who.Mailbox),
 		"advanced": c.hasAdvanced(q.Who, owner),
 	}

@@ -8,7 +8,6 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/policy"
-	"sluice/policy/group"
 	"sluice/tracking"
 )
 
@@ -106,7 +105,7 @@ func (w *comparison) Headline() string {
 }
 
 // IsGroup reports whether an owner is a group.
-func (v *view) IsGroup(owner string) bool { return group.IsOwner(owner) }
+func (v *view) IsGroup(owner string) bool { return policy.IsGroupOwner(owner) }
 
 // HasFactors reports whether the reader can open the page of second factors.
 func (v *view) HasFactors() bool { return v.pages.rights.CheckFactors(v.Call) == nil }

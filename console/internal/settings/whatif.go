@@ -10,7 +10,6 @@ import (
 	"sluice/console/backend"
 	"sluice/console/internal/web"
 	"sluice/policy"
-	"sluice/policy/group"
 	"sluice/tracking"
 )
 
@@ -85,7 +84,7 @@ func (c *Pages) trySection(q *web.Call, owner string, in map[string]json.RawMess
 
 // compare tries all that would be in force for an owner.
 func (c *Pages) compare(q *web.Call, owner string, tried strictness) (*comparison, error) {
-	if group.IsOwner(owner) {
+	if policy.IsGroupOwner(owner) {
 		return nil, web.BadInput("thresholds", "Past mail is not recorded by group, so this cannot be tried out.")
 	}
 	if err := inOrder(tried.Thresholds); err != nil {

@@ -8,7 +8,6 @@ import (
 	"sluice/config/tenant/mailboxes"
 	"sluice/console/internal/web"
 	"sluice/policy"
-	"sluice/policy/group"
 	"sluice/policy/mailaddr"
 	"sluice/tracking"
 )
@@ -96,7 +95,7 @@ func (c *Pages) planRename(q *web.Call, list mailboxes.List, m mailboxes.Mailbox
 	}
 	if saved, _ := findEdited(list, old); saved != nil && saved.Group == "" { // a group's members may name only the old address
 		for _, level := range c.setup.Levels(old) {
-			if _, name, isGroup := group.ParseOwner(level); isGroup {
+			if _, name, isGroup := policy.ParseGroupOwner(level); isGroup {
 				m.Group = cmp.Or(m.Group, name)
 			}
 		}

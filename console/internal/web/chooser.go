@@ -9,7 +9,6 @@ import (
 	"sluice/config/tenant/mailboxes"
 	"sluice/console/backend"
 	"sluice/policy"
-	"sluice/policy/group"
 	"sluice/policy/mailaddr"
 )
 
@@ -94,7 +93,7 @@ func (c *Rights) findChoices(p *Person, scope, text string) (all []choice) {
 		addTenant(t, true)
 		for _, name := range c.conf.Site.GroupNames(t.Name) {
 			if has(name) {
-				add(group.Owner(t.Name, name), "Group")
+				add(policy.GroupOwner(t.Name, name), "Group")
 			}
 		}
 	}

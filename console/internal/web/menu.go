@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // A NavItem is a page in the navigation.
@@ -84,7 +83,7 @@ func (v *View) For(heading, owner string) string {
 
 // ForMail is For with the owner whose mail a list has: see Rights.OwnersIn.
 func (v *View) ForMail(heading string) string {
-	if group.IsOwner(v.Call.Scope) {
+	if policy.IsGroupOwner(v.Call.Scope) {
 		return v.ForTenant(heading)
 	}
 	return v.For(heading, v.Call.Scope)

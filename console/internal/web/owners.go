@@ -7,7 +7,6 @@ import (
 
 	"sluice/console/backend"
 	"sluice/policy"
-	"sluice/policy/group"
 	"sluice/policy/mailaddr"
 )
 
@@ -64,7 +63,7 @@ func TitleOf(t backend.Tenant) string {
 
 // OwnerOrGroup is Owner for lists and settings, which a group can have too.
 func (c *Rights) OwnerOrGroup(p *Person, text string) (string, error) {
-	if !group.IsOwner(text) {
+	if !policy.IsGroupOwner(text) {
 		return c.Owner(p, text)
 	}
 	if c.Over(p, text) == Nobody {

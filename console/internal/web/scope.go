@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"sluice/policy"
-	"sluice/policy/group"
 )
 
 // Staff choose whose pages they see: the scope. It narrows lists, and gives or takes no right. It is in the URL alone,
@@ -124,7 +123,7 @@ func (c *Rights) OwnersIn(p *Person, scope string) []string {
 		return p.Addresses
 	case IsMailbox(scope):
 		return slices.DeleteFunc(c.PersonAt(scope).Addresses, func(a string) bool { return c.Over(p, a) == Nobody })
-	case strings.HasPrefix(scope, policy.TenantOwner), group.IsOwner(scope):
+	case strings.HasPrefix(scope, policy.TenantOwner), policy.IsGroupOwner(scope):
 		return c.Setup.ownersIn(c.Setup.Tenant(tenant))
 	}
 	return []string{scope}

@@ -18,7 +18,6 @@ import (
 	"sluice/console/backend"
 	"sluice/policy"
 	"sluice/policy/catalog"
-	"sluice/policy/group"
 	"sluice/policy/routing"
 	"sluice/policy/tenure"
 )
@@ -61,7 +60,7 @@ func (c *Setup) TenantOf(owner string) (tenant string, ok bool) {
 		_, known := c.Resolver.Tenant(name)
 		return name, known
 	}
-	if tenant, name, is := group.ParseOwner(owner); is {
+	if tenant, name, is := policy.ParseGroupOwner(owner); is {
 		return tenant, slices.Contains(c.conf.Site.GroupNames(tenant), name)
 	}
 	return c.conf.Site.TenantOf(policy.DomainOf(owner))
@@ -75,7 +74,7 @@ func (c *Setup) Tenant(name string) backend.Tenant {
 }
 
 func IsMailbox(owner string) bool {
-	return strings.Contains(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) && !group.IsOwner(owner)
+	return strings.Contains(owner, "@") && !strings.HasPrefix(owner, policy.TenantOwner) && !policy.IsGroupOwner(owner)
 }
 
 // maxDetours is how often an alias may lead to another by an address with a "+": 8. Such ways can

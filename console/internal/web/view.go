@@ -13,7 +13,6 @@ import (
 	"sluice/internal/language"
 	"sluice/mail/wire"
 	"sluice/policy"
-	"sluice/policy/group"
 	"sluice/policy/mailaddr"
 	"sluice/tracking"
 )
@@ -244,7 +243,7 @@ func (c *Setup) NameOwner(owner string) string {
 	if name, is := strings.CutPrefix(owner, policy.TenantOwner); is {
 		return TitleOf(c.Tenant(name))
 	}
-	if tenant, name, is := group.ParseOwner(owner); is {
+	if tenant, name, is := policy.ParseGroupOwner(owner); is {
 		return strings.TrimPrefix(tenant+"/"+name, "/")
 	}
 	return owner

@@ -12,7 +12,6 @@ import (
 	"sluice/filter/links/redirect"
 	"sluice/filter/sites"
 	"sluice/filter/sites/gateway"
-	"sluice/filter/sites/sharedhost"
 	"sluice/mail/dnsname"
 	"sluice/policy/banlist"
 )
@@ -118,7 +117,7 @@ func (l Link) isWrapper() bool {
 }
 
 func (l Link) isListed() bool {
-	return sharedhost.Is(sites.Default(), l.Host, dnsname.Domain(l.Host)) || gateway.IsCounter(l.Host) || DoubtPage(l.Page) != ""
+	return sites.IsSharedHost(sites.Default(), l.Host, dnsname.Domain(l.Host)) || gateway.IsCounter(l.Host) || DoubtPage(l.Page) != ""
 }
 
 // ReadEntry reads an entry where nobody can be asked. A plain link bans its host, even a shared one, as it always has. But a

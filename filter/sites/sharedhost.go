@@ -1,17 +1,15 @@
-// Package sharedhost knows the hosts that serve many customers, so that one bad page says nothing of the others.
-package sharedhost
+package sites
 
 import (
 	"strings"
 
 	"golang.org/x/net/publicsuffix"
 
-	"sluice/filter/sites"
 	"sluice/filter/sites/gateway"
 	"sluice/mail/dnsname"
 )
 
-// services are domains whose hosts all serve many customers, and which package sites does not know as such: most get
+// services are domains whose hosts all serve many customers, and which a List does not know as such: most get
 // no points there, as good mail is full of them.
 var services = strings.Fields(`
 	google.com googleapis.com googleusercontent.com gstatic.com youtube.com youtu.be g.co doubleclick.net
@@ -25,13 +23,13 @@ var services = strings.Fields(`
 	exct.net pstmrk.it sparkpostmail.com onelink.me app.link
 `)
 
-// Is reports whether a host serves many customers. A name below a hosting service is one customer's, unless it is
-// "www". domain is the host's registered domain.
-func Is(known *sites.List, host, domain string) bool {
+// IsSharedHost reports whether a host serves many customers, so that one bad page says nothing of the others.
+// A name below a hosting service is one customer's, unless it is "www". domain is the host's registered domain.
+func IsSharedHost(known *List, host, domain string) bool {
 	host = strings.TrimPrefix(host, "www.")
 	_, parent, _ := strings.Cut(host, ".")
 	_, ending, _ := strings.Cut(domain, ".") // googleapis.com is a public suffix
-	if kind := known.Of(host); kind&(sites.Mailbox|sites.Short) != 0 || kind&^known.Of(parent)&sites.Hosting != 0 {
+	if kind := known.Of(host); kind&(Mailbox|Short) != 0 || kind&^known.Of(parent)&Hosting != 0 {
 		return true
 	}
 	for _, service := range services {

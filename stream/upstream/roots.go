@@ -1,5 +1,4 @@
-// Package roots says what to do about a mail server whose certificate leads to no root that this system trusts.
-package roots
+package upstream
 
 import (
 	"crypto/x509"
@@ -20,8 +19,8 @@ func IsFromPublicCA(c *x509.Certificate) bool {
 	return slices.ContainsFunc(c.Policies, func(p x509.OID) bool { return strings.HasPrefix(p.String(), "2.23.140.1.") })
 }
 
-// DescribeRemedy returns what to do about the chain that a server has sent, if a public CA has issued it.
-func DescribeRemedy(chain []*x509.Certificate) string {
+// DescribeRootRemedy returns what to do about the chain that a server has sent, if a public CA has issued it.
+func DescribeRootRemedy(chain []*x509.Certificate) string {
 	return fmt.Sprintf("let the server send its whole chain (fullchain.pem). If it does, the root %.100q is missing here: %s",
 		chain[len(chain)-1].Issuer.CommonName, AddRoot)
 }

@@ -1,6 +1,4 @@
-// Package inquiry lets several calls of stream.Server.Ask share one transaction, as servers limit a client's
-// connections and messages per minute.
-package inquiry
+package stream
 
 import (
 	"context"
@@ -10,19 +8,20 @@ import (
 	"sluice/stream/upstream"
 )
 
-// A Series offers recipients to one server, one after the other. The zero value is ready for use.
-type Series struct {
+// An Inquiry offers recipients to one server, one after the other. It lets several calls of Server.Ask share one
+// transaction, as servers limit a client's connections and messages per minute. The zero value is ready for use.
+type Inquiry struct {
 	delivery *upstream.Delivery
 	accepted *policy.Route // of the recipients that the server has accepted; nil: no transaction is open
 }
 
 // IsOpenFor reports whether a recipient of a route would join the open transaction.
-func (s *Series) IsOpenFor(rt *policy.Route) bool {
+func (s *Inquiry) IsOpenFor(rt *policy.Route) bool {
 	return s.accepted != nil && s.accepted.Name == rt.Name && s.accepted.TLS == rt.TLS
 }
 
 // Offer returns the reply to RCPT. It uses fresh unless a transaction is open for the route.
-func (s *Series) Offer(ctx context.Context, rt *policy.Route, to policy.Mailbox, fresh *upstream.Delivery) wire.Reply {
+func (s *Inquiry) Offer(ctx context.Context, rt *policy.Route, to policy.Mailbox, fresh *upstream.Delivery) wire.Reply {
 	if !s.IsOpenFor(rt) {
 		s.Close()
 		s.delivery = fresh
@@ -38,9 +37,9 @@ func (s *Series) Offer(ctx context.Context, rt *policy.Route, to policy.Mailbox,
 }
 
 // Close ends the transaction.
-func (s *Series) Close() {
+func (s *Inquiry) Close() {
 	if s.delivery != nil {
 		s.delivery.Close()
 	}
-	*s = Series{}
+	*s = Inquiry{}
 }
