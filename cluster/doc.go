@@ -57,4 +57,13 @@
 //	relayline.go    its connections; relaypacket.go: the sealed format of what is published
 //	roster.go       which pods there are, and which packets are replays
 //	relaycall.go    calls and answers, in pieces that the recipient grants
+//
+// # Below it
+//
+//	store           objects in S3 buckets or in a folder
+//	persist         keeps what pods share in stores, so that it outlasts a restart of all
+//	seal            encrypts links, cookies and stored records
+//	shard           chooses the pod for a piece of work
+//	numbering       the numbers of all registers and calls
+//	journal, decay  which registers have changed; how counts fade
 package cluster

@@ -10,4 +10,11 @@
 // It only connects the packages below internal. Package web knows requests, people, rights and rendering, and each
 // other one has a subject with its routes, handlers and templates. Each change passes one gate, web.Gate, and held mail
 // is read only through heldmail.Mail. The tests that need a whole console are here.
+//
+// # Below it
+//
+//	internal  a package for each group of pages: sign-in, mail, held mail, settings, tenants, reports, status, help
+//	backend   declares what the pages need of the configuration in force
+//	oidc      single sign-on by OpenID Connect
+//	lesson    what "sluice learn" and the page Learning share
 package console

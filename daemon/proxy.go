@@ -1,8 +1,3 @@
-// Package daemon is the running proxy: its services, its signals and the admin address.
-//
-// New opens the sockets and then the services, and puts the configuration in force. Serve
-// joins the other pods, waits until all services are ready, and takes mail until it is stopped. The configuration in
-// force is package site's: a service asks for it when it needs it, or follows it by its function apply.
 package daemon
 
 import (

@@ -101,6 +101,27 @@
 // and Chain.Wait waits for it. Each module may have a bounded number of overdue calls; above that
 // it fails without being called.
 //
+// # Below it
+//
+// Each module has a folder:
+//
+//	connection, dnsbl, auth, greylist, reputation  who sends: HELO, DNS lists, SPF, DKIM and DMARC, earlier mail
+//	headers, links, linklist, impersonation        signs of spam and phishing
+//	attachment, literal, banned                    files and words that must not arrive
+//	fuzzy                                          changed copies of known spam
+//	starter, learning, learned                     models: the built-in one, the site's own, and one from a file
+//	antivirus, llm, plugin                         ask others: scanners, a language model, other people's modules
+//	abuse, leak, correspondents                    outgoing mail: stolen accounts, leaked data, answers to it
+//
+// The others serve them:
+//
+//	reports     learns from operators, users and spamtraps which mail is spam
+//	sender      who sent a message
+//	sites       what is known of freemail providers, hosting services and the like
+//	visible     the text of a page without what it hides
+//	filtertest  runs one module in a test
+//	internal    readers that modules share, such as those of CSS and PDF
+//
 // # Files
 //
 //	module.go       what modules implement; part.go: what they receive of a message

@@ -12,4 +12,11 @@
 //
 // One pod sends each digest. A logbook, which pods and stores share, records what digests have listed, and
 // a message that it lacks is in the next one. The links in a digest release mail without a sign-in.
+//
+// # Below it
+//
+//	vault              stores mail, encrypted: the quarantine, and copies of delivered mail
+//	vault/spool        takes mail for a server that is down, and delivers it later
+//	outline, bodytext  the text, links and files of a stored message, for a person who has to judge it
+//	feedback           mails staff their users' requests and reports
 package quarantine

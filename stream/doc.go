@@ -20,7 +20,12 @@
 // confirmed without a destination's reply. Two interfaces have what differs: a source is who
 // sends, and a transport is where the message goes.
 //
-// Package upstream delivers to the recipients' servers, package conn handles one connection,
-// and package wire has the syntax of SMTP. Package mime reads messages, and package unpack
-// reads archives.
+// # Below it
+//
+//	upstream    delivers to the recipients' servers, and to other domains
+//	tls         certificates by ACME, DANE and MTA-STS
+//	encryption  encrypts outgoing mail, and opens incoming PGP/MIME
+//	mime        takes a message apart while it arrives
+//
+// The syntax of SMTP is in mail/wire.
 package stream

@@ -8,4 +8,13 @@
 // Outcomes are packed into segments of 1 MiB without pointers. Pods exchange segments, and write new
 // outcomes to the stores every few seconds. There small objects are merged, sorted by tenant, and
 // deleted when they are old.
+//
+// # Below it
+//
+//	maillog               the line in the log for each transaction
+//	stats                 counts by tenant and day, and the weekly summary
+//	flow                  notices when wanted mail does not arrive
+//	explain, remedy       why a message was stopped, and which entry would let it through
+//	mailquery, indicator  read what people type or paste into the search for mail
+//	retries               which transactions are attempts of one message
 package tracking
