@@ -8,7 +8,7 @@ import (
 	"sluice/policy"
 )
 
-// cmd/proxy tries every setting of the file. These come by the API, whose answers end in the logs of its callers.
+// cmd/proxy/cli tries every setting of the file. These come by the API, whose answers end in the logs of its callers.
 func TestGivenQuotesNoSecret(t *testing.T) {
 	const core = "k3J9x2Qm7Lp0Zr5Tb8Wd1Yc6"
 	l := &File{modules: &Modules{Attachments: func(*Attachments) (*policy.Opaque, error) { return nil, nil }}}

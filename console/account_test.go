@@ -63,7 +63,7 @@ var (
 	delivering = regexp.MustCompile(`/q/(allow|[\w-]{20})`)
 )
 
-// The commands print the API's reason; cmd/proxy tests that.
+// The commands print the API's reason; cmd/proxy/cli tests that.
 func TestAllPlacesGiveOneAccount(t *testing.T) {
 	smtptest.Unraced(t, "TestEveryRoleAndRoute and the tests of the vault ask for the same pages")
 	rules := slices.DeleteFunc(catalog.ListIncoming(), func(name string) bool { return catalog.Find(name).Gravity != catalog.Phishing })

@@ -17,7 +17,7 @@ import (
 func TestOnlyTheProgramImportsTheManual(t *testing.T) {
 	const reason = "a change to a page would rebuild it, and all that import it"
 	for _, p := range load(t, packages.NeedImports) {
-		if p.Imports["sluice"] != nil && folder(p) != "cmd/proxy" {
+		if p.Imports["sluice"] != nil && folder(p) != "cmd/proxy/cli" {
 			t.Errorf("%s imports the root package; %s", folder(p), reason)
 		}
 	}

@@ -1,18 +1,13 @@
-// Command proxy is Sluice's only binary, installed as sluice: the proxy itself, and the commands for it.
+// Command proxy is Sluice's only binary, installed as sluice: the proxy itself, and the commands for it. The running proxy
+// is package daemon, and the tests of the whole program are in test/e2e.
 //
-// This package has the commands: their flags, what they print, and their exit codes. A command is in the file with its
-// name; those that only ask the running process are in operate.go.
+// Below this folder are the commands, and the packages that each serve a single task of theirs:
 //
-// The work is done below internal. Of the three main packages there, each knows only the later ones:
-//
-//   - daemon is the running proxy. It opens its services, and hands each what it needs.
-//   - site alone holds the configuration in force.
-//   - assemble reads and checks the file. It also has the table of all modules.
-//
-// The others each serve a single task. Among them are:
-//
+//   - cli has the commands: their flags, what they print, and their exit codes.
 //   - setup writes the first configuration, and a container's at each start. It also writes the settings of a language
 //     model that has passed its test, and Dovecot's files for Junk.
-//   - tcptable and account find out which account of the host has sent a command to the admin address.
+//   - demo has the servers and the mail of "sluice demo".
 //   - copies asks the running proxy for the copies of a message, and junk has doveadm move them.
+//   - llmtrial tries a language model on examples, or on a site's own mail.
+//   - usage writes the manual page and the completion scripts.
 package main

@@ -1,5 +1,5 @@
 // Package scan judges messages in files as they would be judged on their way, for "sluice scan". The command's flags
-// are in cmd/proxy/scan.go.
+// are in cmd/proxy/cli/scan.go.
 //
 //	read.go     reads the files that a command names, with a line of progress; other commands use it too
 //	scanner.go  the sender, and the recipients in classes

@@ -1,4 +1,5 @@
-// Package proxytest has the configurations and files that the tests of cmd/proxy and of its packages share.
+// Package proxytest has the configurations, files and ways to run the program that the tests of the commands, of the
+// whole program and of its packages share.
 package proxytest
 
 import (

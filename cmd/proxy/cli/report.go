@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"sluice/config"
+	"sluice/daemon"
+	"sluice/mail/mailfile"
+)
+
+type reportCommand struct {
+	Files  []string `arg:"" name:"file" help:"Messages (.eml, .msg, .emlx), mbox files, or folders and archives of them; - is standard input."`
+	As     string   `required:"" enum:"spam,ham" placeholder:"spam|ham" help:"What the messages are: spam, or ham for good mail."`
+	Undo   bool     `help:"Undo the reports of these messages, whoever made them."`
+	Gentle bool     `help:"Tag the copies of spam instead of rejecting them, as the console's button does. With --undo, leave the reports of others alone."`
+	By     string   `help:"Report in the name of this user, as for mail that the user has moved to Junk. A login without a domain gets the domain that the message was sent to. Without this flag, the report is an operator's and applies to everybody." placeholder:"ADDRESS"`
+	adminFlags
+}
+
+// Help is printed below the flags.
+func (*reportCommand) Help() string {
+	return "It prints a JSON object for each message, with the file, the ids of the report and of its campaign, and the campaign's state. " +
+		"The state is refuse (copies are rejected), score (copies get a higher score), disputed (as score, because somebody wants this mail) or none."
+}
+
+func (c *reportCommand) Run(a *app) error {
+	limit, err := c.askLimit(a)
+	if err != nil {
+		return err
+	}
+	var failed []error
+	r := a.newMailReader("", limit)
+	r.Good = c.As == "ham"
+	err = r.ReadEach(c.Files, func(name string, content []byte) {
+		if err := c.report(a, name, content); err != nil {
+			failed = append(failed, fmt.Errorf("%s: %w", name, err))
+		}
+	})
+	if errors.Is(err, mailfile.ErrTooLarge) {
+		err = fmt.Errorf("%w\nthe limit is limits.max_message of the running process, %s", err, config.Size(limit))
+	}
+	return errors.Join(append(failed, err)...)
+}
+
+// askLimit returns limits.max_message of the running process, whose settings may differ from the file.
+func (c *reportCommand) askLimit(a *app) (int, error) {
+	body, err := c.ask(a, http.MethodGet, "/limits", nil, nil)
+	if _, refused := errors.AsType[refusal](err); refused {
+		return 1 << 30, nil // 0.12.0 does not tell, and refuses what is too large for it
+	}
+	if err != nil {
+		return 0, err
+	}
+	var limits daemon.Limits
+	if err := json.Unmarshal([]byte(body), &limits); err != nil {
+		return 0, fmt.Errorf("read the answer: %w", err)
+	}
+	return limits.MaxMessage, nil
+}
+
+// report reports one message and prints the result.
+func (c *reportCommand) report(a *app, name string, content []byte) error {
+	values := url.Values{"as": {c.As}}
+	if c.Undo {
+		values.Set("undo", "true")
+	}
+	if c.Gentle {
+		values.Set("gentle", "true")
+	}
+	if c.By != "" {
+		values.Set("by", c.By)
+	}
+	body, err := c.ask(a, http.MethodPost, "/-/reports", values, bytes.NewReader(content))
+	if err != nil {
+		return err
+	}
+	var answer daemon.Reported
+	if err := json.Unmarshal([]byte(body), &answer); err != nil {
+		return fmt.Errorf("read the answer: %w", err)
+	}
+	answer.File = name
+	return json.NewEncoder(a.stdout).Encode(answer)
+}
