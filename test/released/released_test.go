@@ -9,6 +9,31 @@ import (
 	"sluice/internal/version"
 )
 
+// writers has, for each release, the one whose folder has the samples of its formats.
+var writers = map[string]Release{
+	"0.1.0": Second, "0.2.0": Second, "0.3.0": Third, "0.4.0": Fourth, "0.5.0": Fifth,
+	"0.6.0": Sixth, "0.7.0": Seventh, "0.8.0": Eighth, "0.9.0": Ninth, "0.10.0": Tenth, "0.11.0": Eleventh,
+	"0.12.0": Twelfth,
+}
+
+// wantSamples checks that each release of a group such as "0.5.0, 0.9.0: `a`, `b/*`" has each of its samples.
+func wantSamples(t *testing.T, format, group string) {
+	t.Helper()
+	releases, patterns, _ := strings.Cut(group, ": ")
+	for release := range strings.SplitSeq(releases, ", ") {
+		writer, isReleased := writers[release]
+		if !isReleased || patterns == "" {
+			t.Errorf("%s: %q does not name releases and their samples", format, group)
+			return
+		}
+		for pattern := range strings.SplitSeq(patterns, ", ") {
+			if found, _ := filepath.Glob(writer.Path(t, strings.Trim(pattern, "`"))); len(found) == 0 {
+				t.Errorf("%s: %s has no sample %s", format, release, pattern)
+			}
+		}
+	}
+}
+
 func TestEachFormatHasAReleasedSample(t *testing.T) {
 	page, err := os.ReadFile("../../docs/dev/formats.md")
 	if err != nil {
@@ -27,11 +52,7 @@ func TestEachFormatHasAReleasedSample(t *testing.T) {
 			continue
 		}
 		since, sample := cells[1], cells[4]
-		writer, isReleased := map[string]Release{
-			"0.1.0": Second, "0.2.0": Second, "0.3.0": Third, "0.4.0": Fourth, "0.5.0": Fifth,
-			"0.6.0": Sixth, "0.7.0": Seventh, "0.8.0": Eighth, "0.9.0": Ninth, "0.10.0": Tenth, "0.11.0": Eleventh,
-			"0.12.0": Twelfth,
-		}[since]
+		_, isReleased := writers[since]
 		switch {
 		case !isReleased && since != version.Number:
 			t.Errorf("%s: %q is no release", cells[0], since)
@@ -39,10 +60,8 @@ func TestEachFormatHasAReleasedSample(t *testing.T) {
 		case isReleased == (sample == "not released"):
 			t.Errorf("%s: it exists since %s, but its sample is %s", cells[0], since, sample)
 		case isReleased:
-			for pattern := range strings.SplitSeq(sample, ", ") {
-				if found, _ := filepath.Glob(writer.Path(t, strings.Trim(pattern, "`"))); len(found) == 0 {
-					t.Errorf("%s: there is no sample %s", cells[0], pattern)
-				}
+			for group := range strings.SplitSeq(since+": "+sample, "; ") {
+				wantSamples(t, cells[0], group)
 			}
 		}
 	}
