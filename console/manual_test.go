@@ -85,16 +85,30 @@ func TestConsoleWithoutManualNamesItsFiles(t *testing.T) {
 	}
 }
 
+func TestProblemsLeadToTheirSteps(t *testing.T) {
+	w := newWorldWithManual(t)
+	operator := w.as("operator", "")
+	for code, want := range map[problem.Code]string{
+		problem.ServerDown:         "/manual/troubleshooting#your-mail-server-is-down",
+		problem.MemoryShort:        "/manual/cluster#when-memory-runs-short", // the first of two links
+		problem.CertificateExpires: "/manual/certificates",
+		problem.PortShared:         "/manual/reference/problems#port_shared", // no guide has steps for it
+	} {
+		w.site.status.Problems = []problem.Problem{{Code: code, What: "It fails"}}
+		if !strings.Contains(text(operator.get("/status")), `<a href="`+want+`">Look it up</a>`) {
+			t.Errorf("%s does not lead to %s", code, want)
+		}
+	}
+}
+
 func TestStatusLinksWhatTheAPINames(t *testing.T) {
 	w := newWorldWithManual(t)
 	remedy := manual.Locate("Ask <b>. See docs/install.md#add-a-store.")
 	w.site.status.Problems = []problem.Problem{{Code: problem.StoreFailing, What: "A store fails", Remedy: remedy}}
 	operator := w.as("operator", "")
 	page := text(operator.get("/status"))
-	for _, want := range []string{`Ask &lt;b&gt;. See <a href="/manual/install#add-a-store">`, `href="/manual/reference/problems#store_failing"`} {
-		if !strings.Contains(page, want) || strings.Contains(page, ".md") {
-			t.Errorf("Status lacks %s, or names a file:\n%s", want, page)
-		}
+	if want := `Ask &lt;b&gt;. See <a href="/manual/install#add-a-store">`; !strings.Contains(page, want) || strings.Contains(page, ".md") {
+		t.Errorf("Status lacks %s, or names a file:\n%s", want, page)
 	}
 	if answer := text(operator.send("GET", "/status", "")); !strings.Contains(answer, "docs/install.md#add-a-store") {
 		t.Errorf("the API names no file: %s", answer)
@@ -179,7 +193,7 @@ func TestLinksIntoAndWithinTheManual(t *testing.T) {
 	}
 	c := crawler{t, w.as("operator", ""), map[string]string{}}
 	status := text(c.visitor.get("/status"))
-	if got := strings.Count(status, `href="/manual/reference/problems#`); got != len(problem.Codes()) {
+	if got := strings.Count(status, ">Look it up</a>"); got != len(problem.Codes()) {
 		t.Errorf("%d of %d problems link to their entries", got, len(problem.Codes()))
 	}
 	c.follow("/status", status)

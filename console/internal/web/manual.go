@@ -2,6 +2,9 @@ package web
 
 import (
 	"html/template"
+	"io/fs"
+	"path"
+	"regexp"
 	"strings"
 
 	"sluice/internal/manual"
@@ -76,10 +79,20 @@ func (v *View) Cite(text string) template.HTML {
 	return template.HTML(out.String())
 }
 
-// FindEntry returns the path of a problem's row in the manual, or "" if the reader cannot open it.
-func (v *View) FindEntry(code problem.Code) string {
+// firstLink matches the first link to another page in a text's first line, and captures its file and anchor.
+var firstLink = regexp.MustCompile(`^.*?\]\(([^)#]+)#?([^)]*)\)`)
+
+// FindSteps returns the path of the manual's help with a problem, or "" if the reader cannot open it. That is where the
+// first link in the problem's row leads, so whoever looks up a code from a command, a mail or an alert gets the same steps.
+// A row without a link is the whole answer.
+func (v *View) FindSteps(code problem.Code) string {
 	if !v.hasManual() || code == "" {
 		return ""
+	}
+	page, _ := fs.ReadFile(v.server.conf.Site.Manual(), manual.ProblemsFile) // a missing page has no links
+	_, row, _ := strings.Cut(string(page), "\n| `"+string(code)+"` |")
+	if link := firstLink.FindStringSubmatch(row); link != nil {
+		return manual.MakePath(path.Join(path.Dir(manual.ProblemsFile), link[1]), link[2])
 	}
 	return manual.MakePath(manual.ProblemsFile, manual.MakeRowAnchor(string(code)))
 }
