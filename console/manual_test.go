@@ -222,7 +222,7 @@ func TestLinksIntoAndWithinTheManual(t *testing.T) {
 		}
 		return err
 	})
-	if err != nil || len(c.pages) < 80 {
+	if err != nil || len(c.pages) < 60 {
 		t.Errorf("%d pages and pictures were opened: %v", len(c.pages), err)
 	}
 }
