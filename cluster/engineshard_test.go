@@ -31,7 +31,7 @@ func countAnswers(from *Peer, kind byte, calls int, to string) (n int) {
 }
 
 func TestRedisRightsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../docs/reference/cluster.md")
+	page, err := os.ReadFile("../docs/cluster.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -59,7 +59,7 @@ func (w *scanWatch) reportEngines(ctx context.Context, r *report) {
 			remedy := " Start it again."
 			peer.State = "No answer"
 			if e.Found != "" {
-				peer.State, remedy = "Cannot scan", " Correct that. For clamd, see docs/reference/scanners.md#clamds-temporary-folder."
+				peer.State, remedy = "Cannot scan", " Correct that. For clamd, see docs/scanners.md#clamds-temporary-folder."
 			}
 			severity, effect := judgeEngine(state.Config.Antivirus, top, e.Engine, works)
 			r.add(problem.Problem{Code: problem.EngineDown, Subject: e.Engine + " " + e.Address, Severity: severity},

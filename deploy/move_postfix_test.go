@@ -189,7 +189,7 @@ func installArchive(d *debian) {
 // configureByHand types the commands of "Configure by hand", with an editor that does what the text says.
 func configureByHand(d *debian, _ hostKind) (string, error) {
 	const editor = `editor() { sed -i 's/mail.example.test:25.*/127.0.0.1:10025"}]\n    identity: xclient/' "$1"; }`
-	blocks := readBlocks(d.t, "reference/setup.md", "## Configure by hand")
+	blocks := readBlocks(d.t, "install.md", "## Configure by hand")
 	d.run(editor + "\n" + blocks[0] + blocks[1])
 	return "", nil
 }

@@ -202,7 +202,7 @@ func liveWithSmartHost(t *testing.T) {
 	w := beginWeek(t, newDebian(t), startInternet(t), "postconf -e 'relayhost=[smtp.provider.test]:587'")
 	startSink(t, "192.0.2.2:587")
 	w.run(w.manual.install)
-	out := w.run(readBlocks(t, "reference/setup.md", "## Run setup from a script")[0] + w.manual.relay + w.manual.protect)
+	out := w.run(readBlocks(t, "install.md", "## Run setup from a script")[0] + w.manual.relay + w.manual.protect)
 	w.learn()
 	w.run("systemctl stop sluice.socket sluice\n" + findCommands(t, out, "Back up") + "rm -r /etc/sluice /var/lib/private/sluice")
 	w.run(readBlocks(t, "backup.md", "### Restore a host that was configured by hand")[0] + readBlocks(t, "backup.md", "### Restore only the store")[0])
@@ -237,7 +237,7 @@ func readManual(t *testing.T) manual {
 	m := manual{
 		install: readBlocks(t, "tutorial.md", "## 1. Install the package")[0],
 		plan:    readBlocks(t, "tutorial.md", "## 2. Make a plan")[0],
-		move:    readBlocks(t, "reference/setup.md", "## How Postfix moves")[0],
+		move:    readBlocks(t, "install.md", "## How Postfix moves")[0],
 		apply:   readBlocks(t, "tutorial.md", "## 3. Start Sluice")[0],
 		relay:   readBlocks(t, "install.md", "### Let Postfix send through Sluice")[0],
 		protect: readBlocks(t, "install.md", "## End shadow mode")[0],

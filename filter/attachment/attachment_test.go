@@ -374,13 +374,13 @@ func TestManyFilesDoNotFlood(t *testing.T) {
 }
 
 func TestManualHasTheList(t *testing.T) {
-	text, err := os.ReadFile("../../docs/reference/policy.md")
+	text, err := os.ReadFile("../../docs/policy.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, word := range slices.Concat(defaultExtensions(), attachedExtensions(), defaultTypes()) {
 		if !strings.Contains(string(text), word) {
-			t.Errorf("docs/reference/policy.md does not list %s", word)
+			t.Errorf("docs/policy.md does not list %s", word)
 		}
 	}
 }

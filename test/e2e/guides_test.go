@@ -153,12 +153,12 @@ routes:
 	}
 }
 
-// PowerDNS, set up as reference/cluster.md says, names the pods that are ready, and all if none is.
+// PowerDNS, set up as cluster.md says, names the pods that are ready, and all if none is.
 func TestMXGuide(t *testing.T) {
 	smtptest.NeedPeer(t, "pdns_server")
 	smtptest.Unraced(t, "it tries a document")
 	t.Parallel()
-	blocks, hosts := guideBlocks(t, "reference/cluster.md", "## DNS failover"), []string{"127.0.9.1", "127.0.9.2"}
+	blocks, hosts := guideBlocks(t, "cluster.md", "## DNS failover"), []string{"127.0.9.1", "127.0.9.2"}
 	_, port, _ := net.SplitHostPort(smtptest.FreeAddr(t))
 	var pods []*child
 	for _, host := range hosts {

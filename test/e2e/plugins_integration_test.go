@@ -24,7 +24,7 @@ func TestModulesGuide(t *testing.T) {
 	settings := strings.NewReplacer(
 		"wasm: /etc/sluice/cards.wasm", "command: "+buildCards(t), "/etc/sluice/bulk.py", "../../examples/bulk/bulk.py",
 		"/usr/bin/python3", smtptest.NeedPeer(t, "/usr/bin/python3"), "    settings:", "    deadline: 10s\n    settings:",
-	).Replace(guideBlocks(t, "reference/scanners.md", "### Add modules")[0])
+	).Replace(guideBlocks(t, "scanners.md", "### Add modules")[0])
 	file := filepath.Join(t.TempDir(), "sluice.yaml")
 	writeFile(t, file, baseConfig+settings)
 	code, out, errs := command(t, "Subject: Order\r\n\r\nAct now with 4111 1111 1111 1111.\r\n",

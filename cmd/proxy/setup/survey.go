@@ -196,6 +196,6 @@ func (p *Plan) checkMilter() {
 
 func (p *Plan) checkInstances() {
 	if p.postfix != nil && p.postfix.settings["multi_instance_directories"] != "" {
-		p.changef("Postfix has several instances (postmulti). Setup reads and moves only the default one. If another has port 25, see %s/reference/setup.md#several-instances-of-postfix.", manual.Folder)
+		p.changef("Postfix has several instances (postmulti). Setup reads and moves only the default one. If another has port 25, see %s/install.md#several-instances-of-postfix.", manual.Folder)
 	}
 }

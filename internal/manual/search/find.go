@@ -120,7 +120,7 @@ func (e *entry) countPoints(stem stems) (points float64) {
 // weighPlace puts guides before the reference, and that before pages for developers and about past releases. A guide's
 // row about a name is reference too.
 func (e *entry) weighPlace() float64 {
-	isAside := !strings.HasPrefix(e.file, "docs/") || strings.HasPrefix(e.file, "docs/dev/") || strings.HasPrefix(e.file, "docs/upgrading/")
+	isAside := !strings.HasPrefix(e.file, "docs/") || strings.HasPrefix(e.file, "docs/dev/")
 	switch {
 	case isAside:
 		return 0.5
