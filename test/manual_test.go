@@ -1,6 +1,8 @@
 package test_test
 
 import (
+	"io/fs"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +22,27 @@ func TestOnlyTheProgramImportsTheManual(t *testing.T) {
 		if p.Imports["sluice"] != nil && folder(p) != "cmd/proxy/cli" {
 			t.Errorf("%s imports the root package; %s", folder(p), reason)
 		}
+	}
+}
+
+// mostWords is the size of docs, by "wc -w". It only goes down.
+const mostWords = 137_000
+
+func TestManualStaysShort(t *testing.T) {
+	words := 0
+	err := fs.WalkDir(sluice.Manual, "docs", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || path.Ext(name) != ".md" {
+			return err
+		}
+		page, err := fs.ReadFile(sluice.Manual, name)
+		words += len(strings.Fields(string(page)))
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if words > mostWords {
+		t.Errorf("docs has %d words too many; cut a whole fact that no reader acts on, as CONTRIBUTING.md says", words-mostWords)
 	}
 }
 
@@ -86,5 +109,23 @@ func TestCommonQuestionsFindTheirAnswers(t *testing.T) {
 	}
 	if missed > 2 {
 		t.Errorf("%d questions lack their answer among the first three results; they have rank 0 above", missed)
+	}
+}
+
+func TestTasksFindTheirSteps(t *testing.T) {
+	index := newIndex(t)
+	for query, want := range map[string]string{
+		"unblock a sender":         "/manual/policy#unblock-a-sender",
+		"remove a user":            "/manual/mailboxes#when-somebody-leaves",
+		"test if the filter works": "/manual/tutorial#4-",
+		"mail server is down":      "/manual/troubleshooting#your-mail-server-is-down",
+	} {
+		var found []string
+		for _, r := range index.Find(query, 3) {
+			found = append(found, r.Path)
+		}
+		if !slices.ContainsFunc(found, func(path string) bool { return strings.HasPrefix(path, want) }) {
+			t.Errorf("%q finds %q, and not %s", query, found, want)
+		}
 	}
 }

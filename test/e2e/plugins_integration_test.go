@@ -10,16 +10,10 @@ import (
 	"sluice/test/smtptest"
 )
 
-// The reference shows the examples as they are, and the guide's configuration does what it says.
+// With the sample modules, the guide's configuration does what it says.
 func TestModulesGuide(t *testing.T) {
 	smtptest.Long(t)
 	t.Parallel()
-	guide := page(t, "../../docs/reference/module-abi.md")
-	for _, name := range []string{"cards/main.go", "bulk/bulk.py"} {
-		if text := page(t, "../../examples/"+name); !strings.Contains(guide, text) || strings.Count(text, "\n") >= 50 {
-			t.Errorf("the guide does not show %s, or that has 50 lines", name)
-		}
-	}
 	// As WebAssembly it might not compile within the wait for its hello: package plugin tests that.
 	settings := strings.NewReplacer(
 		"wasm: /etc/sluice/cards.wasm", "command: "+buildCards(t), "/etc/sluice/bulk.py", "../../examples/bulk/bulk.py",

@@ -233,7 +233,7 @@ func measureRedis(redis *smtptest.Redis, idle redisUse, work func()) (u redisUse
 	}, s
 }
 
-// TestRedisCosts prints the load on Redis for bench/README.md, if SLUICE_REDIS_COSTS has a number of messages.
+// TestRedisCosts prints the load on Redis, if SLUICE_REDIS_COSTS has a number of messages.
 func TestRedisCosts(t *testing.T) {
 	messages, _ := strconv.Atoi(os.Getenv("SLUICE_REDIS_COSTS"))
 	if messages == 0 {
