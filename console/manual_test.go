@@ -85,6 +85,13 @@ func TestConsoleWithoutManualNamesItsFiles(t *testing.T) {
 	}
 }
 
+func TestMissingPageOffersTheSearch(t *testing.T) {
+	answer := newWorldWithManual(t).as("operator", "").get("/manual/reference/failures")
+	if page := text(answer); answer.Code != http.StatusNotFound || !strings.Contains(page, "no such page") || !strings.Contains(page, `name="q"`) {
+		t.Errorf("%d:\n%s", answer.Code, page)
+	}
+}
+
 func TestProblemsLeadToTheirSteps(t *testing.T) {
 	w := newWorldWithManual(t)
 	operator := w.as("operator", "")

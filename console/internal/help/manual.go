@@ -19,6 +19,11 @@ type manualPage struct {
 	Contents []*markdown.Section // the headings below the title
 }
 
+// A missingPage offers the search to somebody whose bookmark leads to no page.
+type missingPage struct{}
+
+func (*missingPage) Template() string { return "manual-missing" }
+
 // showManual answers with a page, a picture, or the results of a search.
 func (c *Pages) showManual(q *web.Call) (any, error) {
 	files := c.files()
@@ -31,7 +36,7 @@ func (c *Pages) showManual(q *web.Call) (any, error) {
 	file := manual.FindFile(files, strings.TrimSuffix(q.URL.Path, "/"))
 	switch {
 	case file == "":
-		return nil, web.ErrNotFound
+		return &missingPage{}, web.ErrNotFound
 	case path.Ext(file) == ".md":
 		return renderPage(files, file)
 	}
