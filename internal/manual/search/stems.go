@@ -41,7 +41,7 @@ func splitQuery(query string) []string {
 
 // synonyms has the manual's stems for some that people bring from other filters.
 var synonyms = map[string]string{
-	"whitelist": "allow", "allowlist": "allow", "blacklist": "block", "graylist": "greylist", "disabl": "off", "uninstall": "remov",
+	"whitelist": "allow", "allowlist": "allow", "blacklist": "block", "graylist": "greylist", "disabl": "off",
 }
 
 // shortestStem keeps words such as "dns" and "red" whole: 3 letters.
