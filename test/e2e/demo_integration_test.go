@@ -11,7 +11,7 @@ import (
 	"sluice/test/smtptest"
 )
 
-// A link leads out of the digest's frame, and the inbox shows new mail by itself.
+// The inbox shows new mail by itself, and a link leads out of the digest's frame.
 func TestDemoInboxInChromium(t *testing.T) {
 	inbox, _ := startDemo(t)
 	ctx := browse(t)
@@ -27,21 +27,25 @@ func TestDemoInboxInChromium(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Keys reach into the sandbox, which the test's scripts do not. They do nothing until the frame has loaded.
-	smtptest.Await(t, smtptest.Patience, "the page behind a link of the digest", func() bool {
-		must("the keys", chromedp.KeyEvent("\t\r"))
-		hasLeft, _ := chromedp.Run(ctx, chromedp.Evaluate[bool](`!location.pathname.startsWith("/demo/")`)) // it fails while the page loads
-		return hasLeft
-	})
-
-	must("the inbox again", chromedp.Navigate(inbox))
 	answer, err := http.PostForm(deliver, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		t.Fatal("the release: ", answer.Status)
+	}
+	const hasArrived = `[...document.querySelectorAll("h2")].some(h => h.innerText == "Your account")`
 	smtptest.Await(t, smtptest.Patience, "the released message", func() bool {
-		newest, _ := chromedp.Run(ctx, chromedp.Evaluate[string](`document.querySelector("h2").innerText`)) // likewise
-		return newest == "Your account"
+		isShown, _ := chromedp.Run(ctx, chromedp.Evaluate[bool](hasArrived)) // it fails while the page loads
+		return isShown
+	})
+
+	// Keys reach into the sandbox, which the test's scripts do not. They do nothing until the frame has loaded.
+	// They come last, as one too many acts on the next page.
+	smtptest.Await(t, smtptest.Patience, "the page behind a link of the digest", func() bool {
+		must("the keys", chromedp.KeyEvent("\t\r"))
+		hasLeft, _ := chromedp.Run(ctx, chromedp.Evaluate[bool](`!location.pathname.startsWith("/demo/")`)) // likewise
+		return hasLeft
 	})
 }
