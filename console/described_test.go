@@ -98,8 +98,10 @@ func TestEachSettingCanBeSentByAGeneratedClient(t *testing.T) {
 func TestRareAnswersAreAsDescribed(t *testing.T) {
 	w := newWorld(t)
 	w.site.status.Layers[1].State = "It counts."
+	w.site.hasModel = true
 	check, ops := describedBy(t), w.as("operator", "")
 	check(question{method: "GET", path: "/status"}, "200", ops.want(200, "GET /status"))
+	check(question{method: "GET", path: "/settings/{owner}"}, "200", ops.want(200, "GET /settings/tenant:school"))
 	check(question{method: "POST", path: "/quarantine"}, "200", ops.want(200, `POST /quarantine {"do": "release", "messages": []}`))
 	check(question{method: "PATCH", path: "/settings/{owner}"}, "200", ops.want(200, `PATCH /settings/tenant:school {"digest": {"zone": "UTC"}}`))
 }

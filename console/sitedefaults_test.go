@@ -91,7 +91,7 @@ func (s *fakeSite) FindModelUse(string) *backend.ModelUse {
 	if !s.hasModel {
 		return nil
 	}
-	return &backend.ModelUse{On: true}
+	return &backend.ModelUse{Send: "text", Regulars: true, On: true, OnFor: []string{}, OffFor: []string{}}
 }
 
 func (*fakeSite) BeginLesson(lesson.Options) (lesson.Lesson, error) {
