@@ -118,6 +118,7 @@ func TestTasksFindTheirSteps(t *testing.T) {
 		"unblock a sender":         "/manual/policy#unblock-a-sender",
 		"remove a user":            "/manual/mailboxes#when-somebody-leaves",
 		"test if the filter works": "/manual/tutorial#4-",
+		"setup does not start":     "/manual/install#when-setup-does-not-start-sluice",
 		"uninstall":                "/manual/install#remove-sluice",
 		"sluice crashes":           "/manual/delivery-guarantee#if-something-dies",
 		"mail server is down":      "/manual/troubleshooting#your-mail-server-is-down",
