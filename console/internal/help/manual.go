@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"html/template"
 	"io/fs"
+	"net/http"
 	"path"
 	"strings"
 
@@ -18,6 +19,8 @@ type manualPage struct {
 	Content  template.HTML
 	Contents []*markdown.Section // the headings below the title
 }
+
+var errNoPage = &web.Failure{Status: http.StatusNotFound, Text: "The manual has no such page."}
 
 // A missingPage offers the search to somebody whose bookmark leads to no page.
 type missingPage struct{}
@@ -36,7 +39,7 @@ func (c *Pages) showManual(q *web.Call) (any, error) {
 	file := manual.FindFile(files, strings.TrimSuffix(q.URL.Path, "/"))
 	switch {
 	case file == "":
-		return &missingPage{}, web.ErrNotFound
+		return &missingPage{}, errNoPage
 	case path.Ext(file) == ".md":
 		return renderPage(files, file)
 	}
