@@ -9,6 +9,7 @@ import (
 	"sluice/filter/antivirus"
 	"sluice/test/clitest"
 	"sluice/test/proxytest"
+	"sluice/test/smtptest"
 )
 
 const (
@@ -18,7 +19,7 @@ const (
 	twoTenants      = proxytest.TwoTenants
 	lure            = proxytest.Lure
 	smartHostConfig = proxytest.SmartHostConfig
-	patience        = proxytest.Patience
+	patience        = smtptest.Patience
 )
 
 var (

@@ -8,15 +8,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"sluice/config"
 	"sluice/test/smtptest"
 )
-
-// Patience bounds waits for another process. It is more than one needs on a machine with ten
-// others, as no test depends on how long it takes.
-const Patience = 5 * time.Minute
 
 // NotInstalled stands for the installed configuration, so that no test sees an installation on its host.
 const NotInstalled = "testdata/not-installed.yaml"
@@ -62,7 +57,7 @@ func (p Program) StartHost(t testing.TB, src config.Source, flags ...string) *Ho
 	}()
 	h.Stop = func() { cancel(); <-ended }
 	t.Cleanup(h.Stop)
-	smtptest.Await(t, Patience, "start", func() bool {
+	smtptest.Await(t, smtptest.Patience, "start", func() bool {
 		select {
 		case <-ended:
 			t.Fatalf("it has ended:\n%s", &h.Log)
@@ -71,7 +66,7 @@ func (p Program) StartHost(t testing.TB, src config.Source, flags ...string) *Ho
 		return strings.Contains(h.Log.String(), `"msg":"ready`)
 	})
 	h.Mail, h.Admin = listensAt.FindStringSubmatch(h.Log.String())[1], adminAt.FindStringSubmatch(h.Log.String())[1]
-	smtptest.Await(t, Patience, "readiness", func() bool { return h.Ask("GET /readyz") == "ready\n" })
+	smtptest.Await(t, smtptest.Patience, "readiness", func() bool { return h.Ask("GET /readyz") == "ready\n" })
 	return h
 }
 
@@ -96,7 +91,7 @@ func (h *Host) LogOf(message string) string {
 	}
 	c.Do("QUIT")
 	c.Close()
-	smtptest.Await(h.T, Patience, "line in the log", func() bool { return strings.Contains(h.Log.String()[before:], mark) })
+	smtptest.Await(h.T, smtptest.Patience, "line in the log", func() bool { return strings.Contains(h.Log.String()[before:], mark) })
 	_, line, _ := strings.Cut(h.Log.String()[before:], mark)
 	line, _, _ = strings.Cut(line, "\n")
 	return line
