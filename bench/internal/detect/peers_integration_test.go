@@ -51,6 +51,9 @@ func judgeOrigins(t *testing.T, name string, origins ...testmail.Origin) (rules 
 		t.Fatal(err)
 	}
 	defer env.Close()
+	if name == lab.PeerRspamd {
+		shortenSuffixList(t, env)
+	}
 	const letter = "From: Bo <bo@example.com>\r\nTo: ann@y.test\r\nSubject: A note\r\nMessage-ID: <note%d@example.com>\r\n" +
 		"List-Id: <notes.example.com>\r\nList-Post: <mailto:notes@example.com>\r\nList-Unsubscribe: <mailto:leave@example.com>\r\n" +
 		"Precedence: list\r\n\r\nSee you at noon.\r\n"
@@ -70,4 +73,22 @@ func judgeOrigins(t *testing.T, name string, origins ...testmail.Origin) (rules 
 		rules = append(rules, judged.Rules[name])
 	}
 	return rules
+}
+
+// shortenSuffixList gives rspamd only the top-level domains of these tests. It compiles its whole list before it
+// listens, which takes half a minute of a core, and longer than the harness waits if other tests share the machine.
+func shortenSuffixList(t *testing.T, env *lab.Env) {
+	dir, err := env.Folder("rspamd/override.d")
+	if err != nil {
+		t.Fatal(err)
+	}
+	list := filepath.Join(dir, "tld")
+	for path, text := range map[string]string{
+		list:                              "com\ntest\n",
+		filepath.Join(dir, "options.inc"): fmt.Sprintf("url_tld = %q;\n", list),
+	} {
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
