@@ -3,8 +3,12 @@
 package e2e
 
 import (
+	"context"
+	"io"
 	"net/http"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -21,8 +25,21 @@ func TestDemoInboxInChromium(t *testing.T) {
 			t.Fatalf("%s: %v", what, err)
 		}
 	}
+	// A look fails while the page loads. It has its own limit, so that one without an answer does not use up the wait.
+	var lastError string
+	isTrue := func(script string) bool {
+		look, cancel := context.WithTimeout(ctx, 20*time.Second)
+		defer cancel()
+		is, err := chromedp.Run(look, chromedp.Evaluate[bool](script))
+		if err != nil && err.Error() != lastError {
+			lastError = err.Error()
+			t.Logf("%s: %v", script, err)
+		}
+		return is
+	}
 	must("the inbox", chromedp.Navigate(inbox), chromedp.WaitVisible("iframe"))
-	const findDeliver = `new DOMParser().parseFromString(document.querySelector("iframe").srcdoc, "text/html").querySelector("a.go").href`
+	const findDeliver = `new DOMParser().parseFromString(document.querySelector("iframe").srcdoc, "text/html")
+		.querySelector("a.go[aria-label$='@paypal-desk.test']").href`
 	deliver, err := chromedp.Run(ctx, chromedp.Evaluate[string](findDeliver))
 	if err != nil {
 		t.Fatal(err)
@@ -35,17 +52,20 @@ func TestDemoInboxInChromium(t *testing.T) {
 	if answer.StatusCode != http.StatusOK {
 		t.Fatal("the release: ", answer.Status)
 	}
+	if answer, err = http.Get(inbox); err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	if served, err := io.ReadAll(answer.Body); !strings.Contains(string(served), "<h2>Your account</h2>") {
+		t.Fatalf("the server lacks the released message: %v\n%s", err, served)
+	}
 	const hasArrived = `[...document.querySelectorAll("h2")].some(h => h.innerText == "Your account")`
-	smtptest.Await(t, smtptest.Patience, "the released message", func() bool {
-		isShown, _ := chromedp.Run(ctx, chromedp.Evaluate[bool](hasArrived)) // it fails while the page loads
-		return isShown
-	})
+	smtptest.Await(t, smtptest.Patience, "released message in the browser", func() bool { return isTrue(hasArrived) })
 
 	// Keys reach into the sandbox, which the test's scripts do not. They do nothing until the frame has loaded.
 	// They come last, as one too many acts on the next page.
 	smtptest.Await(t, smtptest.Patience, "the page behind a link of the digest", func() bool {
 		must("the keys", chromedp.KeyEvent("\t\r"))
-		hasLeft, _ := chromedp.Run(ctx, chromedp.Evaluate[bool](`!location.pathname.startsWith("/demo/")`)) // likewise
-		return hasLeft
+		return isTrue(`!location.pathname.startsWith("/demo/")`)
 	})
 }
