@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"context"
-	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -52,12 +51,8 @@ func TestDemoInboxInChromium(t *testing.T) {
 	if answer.StatusCode != http.StatusOK {
 		t.Fatal("the release: ", answer.Status)
 	}
-	if answer, err = http.Get(inbox); err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	if served, err := io.ReadAll(answer.Body); !strings.Contains(string(served), "<h2>Your account</h2>") {
-		t.Fatalf("the server lacks the released message: %v\n%s", err, served)
+	if served := readDemoPage(t, http.DefaultClient, inbox); !strings.Contains(served, "<h2>Your account</h2>") {
+		t.Fatalf("the server lacks the released message:\n%s", served)
 	}
 	const hasArrived = `[...document.querySelectorAll("h2")].some(h => h.innerText == "Your account")`
 	smtptest.Await(t, smtptest.Patience, "released message in the browser", func() bool { return isTrue(hasArrived) })

@@ -102,6 +102,20 @@ func startDemo(t *testing.T) (inbox, link string) {
 	return inbox, link
 }
 
+func readDemoPage(t *testing.T, browser *http.Client, url string) string {
+	t.Helper()
+	answer, err := browser.Get(url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
 // Ann finds her held mail in a digest, and has it delivered by one form, without a sign-in.
 // Opening the form changes nothing.
 func TestDemoInbox(t *testing.T) {
@@ -111,16 +125,7 @@ func TestDemoInbox(t *testing.T) {
 	browser := http.Client{Jar: jar}
 	read := func(url string) string {
 		t.Helper()
-		answer, err := browser.Get(url)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer answer.Body.Close()
-		text, err := io.ReadAll(answer.Body)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
+		return readDemoPage(t, &browser, url)
 	}
 	if page := read(link); !strings.Contains(page, "Verdict is right") || strings.Contains(page, `aria-label="Problems"`) {
 		t.Errorf("the link does not open on mail to review, or with a banner:\n%s", page)

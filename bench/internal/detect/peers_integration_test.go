@@ -12,6 +12,7 @@ import (
 
 	"sluice/bench/internal/lab"
 	"sluice/bench/internal/testmail"
+	"sluice/test/proxytest"
 	"sluice/test/smtptest"
 )
 
@@ -83,12 +84,6 @@ func shortenSuffixList(t *testing.T, env *lab.Env) {
 		t.Fatal(err)
 	}
 	list := filepath.Join(dir, "tld")
-	for path, text := range map[string]string{
-		list:                              "com\ntest\n",
-		filepath.Join(dir, "options.inc"): fmt.Sprintf("url_tld = %q;\n", list),
-	} {
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	proxytest.WriteFile(t, list, "com\ntest\n")
+	proxytest.WriteFile(t, filepath.Join(dir, "options.inc"), fmt.Sprintf("url_tld = %q;\n", list))
 }
