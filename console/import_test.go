@@ -142,24 +142,6 @@ func TestImportOfAliases(t *testing.T) {
 	saved("gym:tom lab:tom")
 }
 
-// A page of 0.12.0 may be open during an upgrade. Its form for aliases names its setting, and has Reset.
-func TestFormForAliasesOfThePreviousRelease(t *testing.T) {
-	it := newWorld(t).as("user", schoolAdmin)
-	const page, owner = "/settings/tenant:school", "tenant:school"
-	open := func() string { return findIn(text(it.get(page+"?section=aliases")), `name="was.list" value="(\d+)"`) }
-	reset := func(was string) int {
-		return it.press(page+"?section=aliases", "setting", "aliases", "was.list", was, "do", "reset").Code
-	}
-	empty := open()
-	it.importText(page, map[string]string{"setting": "aliases", "preview": "yes", "was.list": empty, "aliases": "lab@school.test " + ann}).press("confirm").want(200, "Saved")
-	if status := reset(empty); status != http.StatusConflict || len(it.settings(owner).Set.Aliases) != 1 {
-		t.Errorf("Reset on an outdated page: %d", status)
-	}
-	if status := reset(open()); status != http.StatusOK || len(it.settings(owner).Set.Aliases) != 0 {
-		t.Errorf("Reset: %d", status)
-	}
-}
-
 func TestAliasesWithoutPreviewAreSaved(t *testing.T) {
 	it := newWorld(t).as("user", schoolAdmin)
 	r := it.press("/settings/tenant:school?section=aliases", "aliases", "lab@school.test "+ann)

@@ -79,7 +79,7 @@ func TestNoEnglishIsLeftOnUsersPages(t *testing.T) {
 		{"/quarantine"}, {"/quarantine?q=zzz"}, {"/quarantine/" + held}, {"/mail"}, {"/mail?q=zzz"}, {"/reports"}, {"/reports/anns"}, {"/reports/none"}, {"/settings/" + ann},
 		{"/mail/4F4HGT0NQ0Y68.1"}, {"/mail/4F4HGT0NQ0Y6G.1"}, {"/mail/4F4HGT0NQ0Y6H.1"}, {"/mail/" + partlySent}, {"/mail/" + notSent},
 		{"/mail/4F4HGT0NQ0Y68.1/report", "as", "spam"}, {"/mail/4F4HGT0NQ0Y68.1", "owner", ann},
-		{linkTo("block", link)}, {linkTo("allow", link), "none", ""}, {link}, {link, "allow", "on"}, {link}, {"/login", "address", "x"}, {"/login", "address", ann},
+		{linkTo("block", link)}, {linkTo("allow", link), "none", ""}, {link}, {linkTo(quarantine.AllowAndDeliver, link), "none", ""}, {link}, {"/login", "address", "x"}, {"/login", "address", ann},
 		{"/quarantine", "do", "release"}, {"/quarantine", "do", "block", "id", held + " " + ann},
 		{"/lists/" + ann, "entries", "a@b.test\nc.test\nwww.d.test", "to", "allow"}, {"/lists/" + ann, "entries", "a*@b.test", "to", "block"},
 		{"/settings/" + ann + "?section=spam", "sensitivity", "strict"}, {"/settings/" + ann + "?section=spam", "digest", "25:61"},

@@ -126,7 +126,6 @@ func TestSectionRefusesWhatItDoesNotOffer(t *testing.T) {
 		it.fillIn(page+"?section=domains", "was.tls", "", "tls", "may"),
 		it.fillIn(page+"?section=domains", "servers", "mx3.school.test", "do", "try"),
 		it.fillIn(page+"?section=staff", "was.admins", "", "admins", ann),
-		it.press(page+"?section=aliases", "was.list", "0", "do", "reset"),
 		it.press(page+"?section=aliases", "aliases", "lab@school.test "+ann),
 		ops.press(page+"/advanced", "setting", "greylist", "name", "new"),
 	} {

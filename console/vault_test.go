@@ -367,7 +367,7 @@ func TestDeleteAndBlockInVault(t *testing.T) {
 	w.as("user", ann).press("/lists/"+ann, "remove_block", a.Entry)
 	w.hideBlocked()
 	phone := w.stranger()
-	blocked := text(phone.press(link, "block", "yes"))
+	blocked := text(phone.press(linkTo(quarantine.Block, link)))
 	if page := text(phone.get(link)); !strings.Contains(page, "no longer held") {
 		t.Errorf("after blocking:\n%s", page)
 	}

@@ -138,7 +138,7 @@ func (c *Pages) erasePerson(q *web.Call, p vaultaccess.Person, page *Erasure) (e
 	page.History, silent = c.eraseSubjects(q, p)
 	if silent != nil {
 		page.Silent = append(silent, page.Silent...)
-		page.Remains = "Subjects or file names may remain in these pods and stores, which did not answer or run an earlier version: " +
+		page.Remains = "Subjects or file names may remain in these pods and stores, which did not answer: " +
 			strings.Join(silent, ", ") + ". Erase once more later.\n" + page.Remains
 	}
 	if page.Reports, err = c.eraseReports(q, p); err != nil {

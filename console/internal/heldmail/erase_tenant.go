@@ -116,7 +116,7 @@ func (c *Pages) eraseTenant(q *web.Call) (any, error) {
 	}
 	result.Removed, result.Remains = result.describeRemoved(), c.describeTenantsRemains(q.Who, t)
 	if result.Silent != nil {
-		result.Remains = "These did not answer or run an earlier version, and may have more: " + strings.Join(result.Silent, ", ") + ". Erase once more later.\n" + result.Remains
+		result.Remains = "These did not answer, and may have more: " + strings.Join(result.Silent, ", ") + ". Erase once more later.\n" + result.Remains
 	}
 	return result, nil
 }

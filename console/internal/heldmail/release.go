@@ -178,12 +178,6 @@ func (c *Pages) doRelease(q *web.Call) (any, error) {
 	if q.Form("undo") != "" {
 		return c.undoByLink(q, page)
 	}
-	switch { // pages of earlier versions have the action in a field
-	case q.Form("block") != "":
-		page.Chosen = quarantine.Block
-	case q.Form("allow") != "" && page.Chosen == quarantine.Deliver:
-		page.Chosen = quarantine.AllowAndDeliver
-	}
 	held := page.Held
 	if other := q.Form("id"); other != "" { // another message of the same digest
 		held, _ = page.Find(other)
@@ -204,9 +198,7 @@ func (c *Pages) doRelease(q *web.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.Form("block") == "" { // that page has the address of Deliver, so going back after Undo would release the message
-		c.sessions.RememberDevice(q.Writer, q.Request, page.Mailbox)
-	}
+	c.sessions.RememberDevice(q.Writer, q.Request, page.Mailbox)
 	return page, nil
 }
 

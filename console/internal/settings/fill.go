@@ -146,9 +146,7 @@ func (c *Pages) readSection(q *web.Call, page *SettingsPage) (map[string]json.Ra
 	if conflict != nil {
 		return nil, conflict
 	}
-	if q.PostForm.Has("was.list") && q.Form("do") == "reset" { // the form for aliases has this button in 0.12.0
-		all["aliases"] = edits{"aliases": nil}
-	} else if q.PostForm.Has("aliases") { // without a preview they are saved at once, like mailboxes
+	if q.PostForm.Has("aliases") { // without a preview they are saved at once, like mailboxes
 		all["aliases"] = edits{"aliases": new(q.PostForm.Get("aliases"))}
 	}
 	in := map[string]json.RawMessage{}
