@@ -13,19 +13,17 @@ import (
 	"sluice/test/smtptest"
 )
 
-// A running 0.12.0 ignores the parameter id, and answers with all pages.
+// The server lists all mail, as the API does for a blank id.
 func TestQuarantineDecidesOnlyAboutItsID(t *testing.T) {
 	decided := make(chan string, 10)
 	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch {
-		case r.Method == http.MethodPost:
+		if r.Method == http.MethodPost {
 			decided <- strings.Split(r.URL.Path, "/")[5]
 			io.WriteString(w, `{}`)
-		case r.URL.Query().Get("next") == "":
-			io.WriteString(w, `{"held": [{"id": "a", "where": "vault", "mail": "4F4HGT0NQ0Y68.1"}, {"id": "b", "where": "vault"}], "next": "2"}`)
-		default:
-			io.WriteString(w, `{"held": [{"id": "c", "where": "vault", "mail": "4F4HGT0NQ0Y68.1"}, {"id": "d", "where": "vault", "mail": "4F4HGT0NQ0Y68.12"}]}`)
+			return
 		}
+		io.WriteString(w, `{"held": [{"id": "a", "where": "vault", "mail": "4F4HGT0NQ0Y68.1"}, {"id": "b", "where": "vault"},
+			{"id": "c", "where": "vault", "mail": "4F4HGT0NQ0Y68.1"}, {"id": "d", "where": "vault", "mail": "4F4HGT0NQ0Y68.12"}]}`)
 	}))
 	defer admin.Close()
 	for id, want := range map[string]string{"4f4hgt0nq0y68.1": "ac", "4F4HGT0NQ0Y68.12": "d", "c": "c", "4F4HGT0NQ0Y68": "", "": ""} {

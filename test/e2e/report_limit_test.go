@@ -32,10 +32,10 @@ func TestReportStopsAtTheLimitOfTheRunningProcess(t *testing.T) {
 	}
 }
 
-// The configuration comes by standard input, where a second reading would find nothing. The server is like 0.12.0,
-// which does not tell its limit.
+// The configuration comes by standard input, where a second reading would find nothing.
 func TestReportReadsTheConfigurationOnce(t *testing.T) {
 	mux := http.NewServeMux()
+	mux.HandleFunc("GET /limits", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"max_message":52428800}`) })
 	mux.HandleFunc("POST /-/reports", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"state":"refuse"}`) })
 	server := httptest.NewServer(mux)
 	defer server.Close()

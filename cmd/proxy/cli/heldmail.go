@@ -58,8 +58,12 @@ func (f *heldFlags) held(a *app, id string) ([]quarantine.Held, error) {
 	if noMessageID == nil {
 		id = traced[0]
 	}
-	found, err := f.find(a, id, func(h quarantine.Held) bool { return h.ID == id || slices.Contains(traced, h.Mail) })
-	all := found.Held
+	query := f.values()
+	query.Set("id", id)
+	var found heldList
+	_, err := f.api(a, http.MethodGet, "/quarantine", query, nil, &found)
+	// For a blank id the API lists all mail.
+	all := slices.DeleteFunc(found.Held, func(h quarantine.Held) bool { return h.ID != id && !slices.Contains(traced, h.Mail) })
 	switch {
 	case err != nil:
 	case len(all) == 0 && found.Incomplete:
@@ -72,31 +76,6 @@ func (f *heldFlags) held(a *app, id string) ([]quarantine.Held, error) {
 		fmt.Fprintln(a.stderr, "It may be quarantined for further mailboxes:", found.gap())
 	}
 	return all, err
-}
-
-// find returns the rows that have this id, and why some may be missing. A running 0.12.0 ignores the id, and lists all
-// mail page by page.
-func (f *heldFlags) find(a *app, id string, hasID func(quarantine.Held) bool) (found heldList, err error) {
-	query := f.values()
-	query.Set("id", id)
-	for {
-		var page heldList
-		if _, err := f.api(a, http.MethodGet, "/quarantine", query, nil, &page); err != nil {
-			return heldList{}, err
-		}
-		rows := slices.DeleteFunc(page.Held, func(h quarantine.Held) bool { return !hasID(h) })
-		if len(rows) > 0 && rows[0].ID == id && rows[0].Where == quarantine.InVault { // there each mailbox has another id
-			return heldList{Held: rows}, nil
-		}
-		found.Held = append(found.Held, rows...)
-		if page.Incomplete {
-			found.Incomplete, found.Silent, found.Unreadable = true, page.Silent, page.Unreadable
-		}
-		if page.Next == "" {
-			return found, nil
-		}
-		query.Set("next", page.Next)
-	}
 }
 
 type heldListCommand struct{ heldFlags }

@@ -50,9 +50,6 @@ func (c *reportCommand) Run(a *app) error {
 // askLimit returns limits.max_message of the running process, whose settings may differ from the file.
 func (c *reportCommand) askLimit(a *app) (int, error) {
 	body, err := c.ask(a, http.MethodGet, "/limits", nil, nil)
-	if _, refused := errors.AsType[refusal](err); refused {
-		return 1 << 30, nil // 0.12.0 does not tell, and refuses what is too large for it
-	}
 	if err != nil {
 		return 0, err
 	}

@@ -213,7 +213,7 @@ func (c *vaultEraseCommand) request(a *app, label, method, path string, value an
 }
 
 // watchExamined passes to add how many more messages the pod has examined, until stop is called or the pod does not
-// tell. One of 0.12.0 never does.
+// tell.
 func watchExamined(a app, pod adminFlags, add func(int)) (stop func()) {
 	ctx, cancel := context.WithCancel(a.ctx)
 	a.ctx = ctx
