@@ -181,8 +181,7 @@ type packet struct {
 	Present map[string]bool `json:",omitzero"`  // the keys of the pod's problems of this moment
 }
 
-// exchange merges the state with those of the named pods, or of all. It reports whether one has answered, which a pod of
-// 0.4.0 never does.
+// exchange merges the state with those of the named pods, or of all. It reports whether one has answered.
 func (n *Notifier) exchange(ctx context.Context, with ...string) (answered bool) {
 	for _, answer := range n.Pods.Call(ctx, n.Call, n.encode(packet{}), with...) {
 		_, ok := n.merge(answer)
@@ -191,8 +190,7 @@ func (n *Notifier) exchange(ctx context.Context, with ...string) (answered bool)
 	return answered
 }
 
-// listPresent has all pods look again, and returns the keys of their problems. It returns nil if one does not tell, as
-// a pod of 0.5.0 never does.
+// listPresent has all pods look again, and returns the keys of their problems. It returns nil if one does not tell.
 func (n *Notifier) listPresent(ctx context.Context) map[string]bool {
 	all, isWhole := n.look(ctx), true
 	for _, answer := range n.Pods.Call(ctx, n.Call, n.encode(packet{Look: true})) {

@@ -23,7 +23,7 @@ import (
 const (
 	// Interval is how often to call Round.
 	Interval = 5 * time.Second
-	// slot is how long one pod has the work: 30 s. It moves on, as a pod of 0.8.0 would never do it.
+	// slot is how long one pod has the work: 30 s. It moves on, as one pod may fail to do it.
 	slot = 30 * time.Second
 	// spread is the time in which all pods learn of a record or a register: 10 s.
 	spread = 10 * time.Second

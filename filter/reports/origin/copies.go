@@ -64,7 +64,7 @@ type Found struct {
 	Silent       []string // pods and stores that did not answer, or have objects that cannot be opened
 }
 
-// A question has sketches or Parts, never both. So a pod of 0.8.0, which knows only sketches, does not answer one for Parts.
+// A question has sketches or Parts, never both.
 type question struct {
 	Origin
 	Parts *Parts `json:"parts,omitempty"`

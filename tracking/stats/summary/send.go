@@ -21,7 +21,7 @@ import (
 const (
 	// Summaries are due on Monday at 08:00, and are tried for two days.
 	dueHour, window = 8, 48 * time.Hour
-	// slot is how long one pod has the work: 10 minutes. It moves on, as a pod of 0.4.0 would never do it.
+	// slot is how long one pod has the work: 10 minutes. It moves on, as one pod may fail to do it.
 	slot = 10 * time.Minute
 )
 
