@@ -19,7 +19,7 @@ import (
 )
 
 // releasedCalls are the kinds of all calls in the samples.
-var releasedCalls = []byte{32, 33, 34, 35, 40, 41, 42, 43, 48, 52, 54, 56, 72, 88, 96}
+var releasedCalls = []byte{32, 34, 35, 40, 41, 42, 48, 52, 54, 56, 72, 88, 96}
 
 func readCall(t *testing.T, kind byte, part string) []byte {
 	return []byte(released.Second.Read(t, fmt.Sprintf("calls/%d-%s", kind, part)))

@@ -92,8 +92,8 @@ func TestReleasedReportsOfACustomerAndALureHold(t *testing.T) {
 func TestReleasedStatusHasItsTimes(t *testing.T) {
 	theirs := report{Mail: new(lasthour.Sum), Ready: new(readiness)}
 	released.Ninth.ReadJSON(t, "calls/56-answer", &theirs)
-	if !theirs.KnowsRollouts || !theirs.Ready.SameConfig {
-		t.Errorf("it knows rollouts: %t, and became ready as %+v", theirs.KnowsRollouts, theirs.Ready)
+	if !theirs.Ready.SameConfig {
+		t.Errorf("it became ready as %+v", theirs.Ready)
 	}
 	if ready := theirs.Ready.Time.UnixMilli(); theirs.Mail.LastDelivery != ready || theirs.Mail.LastRefusal != ready+1000 {
 		t.Errorf("it was ready at %d, and has %+v", ready, theirs.Mail)

@@ -21,7 +21,7 @@ func TestRolloutIsNoProblem(t *testing.T) {
 		{report{Began: earlier}, problem.PodNotReady, "Sluice is not ready: handed over", 0},
 		{report{Began: now}, problem.PodNotReady, "Sluice is not ready: starting: no store", 0},
 		{report{Began: earlier}, problem.PodNotReady, "Sluice is not ready: starting: no store", 1},
-		{report{KnowsRollouts: true}, problem.PodMissing, "today's count", 1},
+		{report{}, problem.PodMissing, "today's count", 1},
 		{report{Began: now}, problem.StoreFailing, "a store", 1},
 	} {
 		c.say(c.code, "", "", "%s", c.what)
@@ -41,7 +41,7 @@ func TestOnlyARolloutExplainsAnotherConfig(t *testing.T) {
 	now := time.Now()
 	started := func(seconds time.Duration, isSame bool) *report {
 		began := now.Add(-seconds * time.Second)
-		return &report{Began: began, KnowsRollouts: true, Ready: &readiness{began.Add(2 * time.Second), isSame}}
+		return &report{Began: began, Ready: &readiness{began.Add(2 * time.Second), isSame}}
 	}
 	for name, c := range map[string]struct {
 		pods []*report
@@ -49,7 +49,7 @@ func TestOnlyARolloutExplainsAnotherConfig(t *testing.T) {
 	}{
 		"beside an old pod":  {[]*report{started(900, true), started(5, false)}, true},
 		"beside a young pod": {[]*report{started(20, true), started(5, false)}, true},
-		"still starting":     {[]*report{started(20, true), {Began: now, KnowsRollouts: true}}, true},
+		"still starting":     {[]*report{started(20, true), {Began: now}}, true},
 		"stalled":            {[]*report{started(900, true), started(120, false)}, false},
 		"started together":   {[]*report{started(6, false), started(5, false)}, false},
 		"reloaded":           {[]*report{started(900, true), started(5, true)}, false},

@@ -35,9 +35,7 @@ type report struct {
 	LastHour int           // messages
 	Minute   int           // messages of the last whole minute
 	Mail     *lasthour.Sum `json:",omitempty"`
-	// KnowsRollouts is always true. Only pods of 0.12.0 read it.
-	KnowsRollouts bool
-	Ready         *readiness `json:",omitempty"` // nil during the start
+	Ready    *readiness    `json:",omitempty"` // nil during the start
 
 	isTimed bool // the timer has asked, so nobody waits for it, and what works is not tested
 }
@@ -55,7 +53,7 @@ func (r *report) waitFor(person time.Duration) time.Duration {
 
 // report fills in the report of this pod.
 func (p *Proxy) report(ctx context.Context, r *report) {
-	r.Began, r.Ready, r.KnowsRollouts = p.began, p.status.ready.Load(), true
+	r.Began, r.Ready = p.began, p.status.ready.Load()
 	r.LastHour, r.Minute = p.recorder.traffic.CountMessages(time.Now())
 	r.Mail = new(p.recorder.traffic.Sum(p.began, time.Now()))
 	if why := p.unready.Load(); why != nil {

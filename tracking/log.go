@@ -25,7 +25,6 @@ type Pods interface {
 // Kinds of calls between pods.
 const (
 	searchCall = numbering.SearchCall
-	whatIfCall = numbering.WhatIfCall
 	roomCall   = numbering.RoomCall
 	takeCall   = numbering.TakeCall
 	eraseCall  = numbering.EraseCall
@@ -84,7 +83,6 @@ func NewLog(ring *Ring, pods Pods, archive *Archive) *Log {
 	l := &Log{ring: ring, pods: pods, archive: archive}
 	if pods != nil {
 		pods.Handle(searchCall, l.answerSearch)
-		pods.Handle(whatIfCall, l.answerWhatIf)
 		pods.Handle(roomCall, l.answerRoom)
 		pods.Handle(takeCall, l.answerTake)
 		pods.Handle(eraseCall, l.answerErase)
@@ -268,7 +266,6 @@ func (l *Log) answerSearch(ctx context.Context, body []byte) []byte {
 	if err != nil {
 		return nil
 	}
-	a.Kind = q.Kind
 	text, err := json.Marshal(a)
 	if err != nil {
 		panic(err) // an answer has only numbers and bytes

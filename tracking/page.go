@@ -48,8 +48,6 @@ type answer struct {
 	CountedSince, SearchedSince int64 `json:",omitempty"`
 	// Steps has the retries.Step of what was counted, in the form of encoding/binary. Another form needs another name.
 	Steps []byte `json:",omitempty"`
-	// Kind repeats Query.Kind for pods of 0.12.0, which ignore the counts otherwise.
-	Kind string `json:",omitempty"`
 }
 
 // A page combines what all pods and stores have found.

@@ -19,10 +19,7 @@ import (
 
 func TestReleasedCallErasesSubjects(t *testing.T) {
 	l := one(atNoon(), withSubject(1, "Ann's", "ann@school.test"), withSubject(2, "Tom's", "tom@school.test"))
-	answer := l.answerErase(t.Context(), []byte(released.Fourth.Read(t, "calls/36-call")))
-	if want := released.Fourth.Read(t, "calls/36-answer"); string(answer) != want {
-		t.Errorf("got the answer %q, want %q", answer, want)
-	}
+	l.answerErase(t.Context(), []byte(released.Fourth.Read(t, "calls/36-call")))
 	if got := subjectsIn(t, l, Query{Owners: everybody}); !slices.Equal(got, []string{"Ann's", ""}) {
 		t.Errorf("the subjects are %q", got)
 	}
@@ -76,9 +73,10 @@ func TestReleasedAuthForwardingAndErasureAreBack(t *testing.T) {
 
 // An erasure with an ID is news to a pod only once.
 func TestReleasedErasureIsNewsOnce(t *testing.T) {
-	l, call := one(atNoon()), []byte(released.Fifth.Read(t, "calls/36-call"))
-	for _, want := range []string{released.Fifth.Read(t, "calls/36-answer"), released.Fourth.Read(t, "calls/36-answer")} {
-		if got := l.answerErase(t.Context(), call); string(got) != want {
+	l, call := one(atNoon(), withSubject(1, "Tom's", "tom@school.test")), []byte(released.Thirteenth.Read(t, "calls/36-call"))
+	first := released.Thirteenth.Read(t, "calls/36-answer")[0] | eraseTenants // which the release sets only for a tenant
+	for _, want := range []byte{first, first &^ (eraseNews | eraseChanged)} {
+		if got := l.answerErase(t.Context(), call); !slices.Equal(got, []byte{want}) {
 			t.Errorf("got the answer %q, want %q", got, want)
 		}
 	}
@@ -237,8 +235,8 @@ func TestReleasedMarksInSegmentsAreRead(t *testing.T) {
 	})
 }
 
-// The release asks for malware, and then erases the findings of its recipient.
-func TestReleasedPodSearchesAKindAndErasesFindings(t *testing.T) {
+// The release asks for malware.
+func TestReleasedPodSearchesAKind(t *testing.T) {
 	readCall := func(name string) []byte { return []byte(released.Ninth.Read(t, "calls/"+name)) }
 	virus := ordinary(1, minutesAgo(1))
 	virus.Verdict, virus.Rule, virus.To[0].Address = "rejected", "antivirus.infected", "ida@school.test"
@@ -247,12 +245,9 @@ func TestReleasedPodSearchesAKindAndErasesFindings(t *testing.T) {
 	for _, text := range [][]byte{readCall("32-answer"), l.answerSearch(t.Context(), readCall("32-call"))} {
 		logs, nodes := pods(atNoon(), "asking", "answering")
 		nodes[1].Handle(searchCall, func(context.Context, []byte) []byte { return text })
-		if got := ids(t, logs[0], Query{Owners: everybody}); !slices.Equal(got, []string{virus.ID}) || !strings.Contains(string(text), `"Kind":"malware"`) {
+		if got := ids(t, logs[0], Query{Owners: everybody}); !slices.Equal(got, []string{virus.ID}) {
 			t.Errorf("got %q from %s", got, text)
 		}
-	}
-	if got, want := l.answerErase(t.Context(), readCall("36-call")), readCall("36-answer"); !slices.Equal(got, want) {
-		t.Errorf("got the answer %q, want %q", got, want)
 	}
 }
 
@@ -272,5 +267,34 @@ func TestReleasedPodErasesATenant(t *testing.T) {
 	nodes[1].Handle(eraseCall, func(context.Context, []byte) []byte { return answer })
 	if changed, silent := logs[0].Erase(t.Context(), map[string]*Tenure{"tenant:school": nil}, false); !changed || len(silent) > 0 {
 		t.Errorf("after the release's answer, changed: %t, silent: %q", changed, silent)
+	}
+}
+
+func TestReleasedSegmentsTellOwnMail(t *testing.T) {
+	released.Thirteenth.Bubble(t, func(t *testing.T, _ released.Tokens) {
+		archive := archiveOf()
+		archive.Stores, archive.Keys = []store.Store{released.Thirteenth.Store(t)}, released.Keys()
+		wantOwnMail(t, NewLog(New(Config{Now: time.Now}), nil, archive), "95YPRQ5PX397K.1", "DFA6W36AJ397M.1", "D3YFPEZC4397K.1")
+	})
+}
+
+func TestReleasedPodTellsOwnMail(t *testing.T) {
+	logs, nodes := pods(atNoon(), "asking", "answering")
+	nodes[1].Handle(searchCall, func(context.Context, []byte) []byte { return []byte(released.Thirteenth.Read(t, "calls/32-answer")) })
+	wantOwnMail(t, logs[0], "DN9KD5HYXYX20.1", "3RVQKEBZ99Y1B.1", "9WDVSQ5ZMMZ0P.1")
+}
+
+// wantOwnMail checks the flags of three messages, which are given by their ids.
+func wantOwnMail(t *testing.T, l *Log, incoming, digest, restored string) {
+	t.Helper()
+	type flags struct{ own, restored bool }
+	found := map[string]flags{}
+	for _, o := range mustSearch(t, l, Query{Owners: everybody}).Mail {
+		found[o.ID] = flags{o.Own, o.Restored}
+	}
+	for id, want := range map[string]flags{incoming: {}, digest: {own: true}, restored: {own: true, restored: true}} {
+		if got, is := found[id]; !is || got != want {
+			t.Errorf("%s is found: %t, with %+v, want %+v", id, is, got, want)
+		}
 	}
 }

@@ -3,7 +3,6 @@ package tracking
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,12 +28,11 @@ type WhatIf struct {
 
 // A Change is a message that would have got another action.
 type Change struct {
-	ID     string        `json:"id"`
-	Time   int64         // milliseconds
-	Sender string        `json:"-"` // the author, or else the reverse-path
-	Score  float64       `json:"-"`
-	Before policy.Action `json:"before"`
-	After  policy.Action `json:"after"`
+	ID     string
+	Sender string // the author, or else the reverse-path
+	Score  float64
+	Before policy.Action
+	After  policy.Action
 }
 
 // A Trial returns the action that other settings would have chosen for a recipient.
@@ -118,29 +116,10 @@ func (o *Outcome) rejudge(try Trial) (c *Change) {
 		if to.Code/100 != 2 || int(to.Weight.Action) >= policy.Actions || isReleased {
 			continue
 		}
-		c = &Change{o.ID, o.Time.UnixMilli(), cmp.Or(o.Author, o.From), to.Score, to.Weight.Action, try(to)}
+		c = &Change{o.ID, cmp.Or(o.Author, o.From), to.Score, to.Weight.Action, try(to)}
 		if c.Before != c.After {
 			break
 		}
 	}
 	return c
-}
-
-// answerWhatIf tries thresholds on this pod's memory, for a pod up to 0.12.0, which adds up the answers of all.
-func (l *Log) answerWhatIf(ctx context.Context, body []byte) []byte {
-	var q struct {
-		Owner      string
-		Thresholds policy.Thresholds
-	}
-	if json.Unmarshal(body, &q) != nil {
-		return nil
-	}
-	here := &Log{ring: l.ring}
-	w := here.WhatIf(ctx, []string{q.Owner}, func(to Recipient) policy.Action { return to.Weight.Under(q.Thresholds, to.Score) })
-	var before, after [policy.Actions]int
-	for a := range policy.Action(policy.Actions) {
-		before[a], after[a] = w.Before[a], w.After[a]
-	}
-	answer, _ := json.Marshal(map[string]any{"Since": w.Since.UnixMilli(), "Before": before, "After": after, "Changed": w.Changed, "Held": nil})
-	return answer
 }

@@ -2,7 +2,6 @@ package tracking
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"testing"
@@ -57,9 +56,9 @@ func TestWhatIf(t *testing.T) {
 		Before: map[policy.Action]int{policy.Deliver: 2, policy.Tag: 1, policy.Quarantine: 1, policy.Reject: 2},
 		After:  map[policy.Action]int{policy.Deliver: 1, policy.Tag: 1, policy.Quarantine: 3, policy.Reject: 1},
 		Changed: []Change{
-			{"M4.1", day(1).UnixMilli(), "", 5, policy.Deliver, policy.Tag},
-			{"M3.1", day(2).UnixMilli(), "", 15, policy.Reject, policy.Quarantine},
-			{"M2.1", day(3).UnixMilli(), "", 9, policy.Tag, policy.Quarantine},
+			{"M4.1", "", 5, policy.Deliver, policy.Tag},
+			{"M3.1", "", 15, policy.Reject, policy.Quarantine},
+			{"M2.1", "", 9, policy.Tag, policy.Quarantine},
 		},
 	}
 	for _, counts := range []map[policy.Action]int{got.Before, got.After} {
@@ -125,18 +124,5 @@ func TestWhatIfSaysThatTheWeekIsIncomplete(t *testing.T) {
 	cancel()
 	if got := podOn(atNoon(), newDepot("eu")).WhatIf(ended, everybody, thresholds(4, 8, 20)); !got.Incomplete {
 		t.Errorf("without time to read: %+v", got)
-	}
-}
-
-func TestWhatIfOfAnOlderPodIsAnswered(t *testing.T) {
-	o := ordinary(1, noon)
-	o.To = []Recipient{{Address: "ann@school.test", Code: 250, Score: 5}}
-	var got struct {
-		Before, After [policy.Actions]int
-		Changed       []Change
-	}
-	answer := one(atNoon(), o).answerWhatIf(t.Context(), []byte(`{"Owner":"school.test","Thresholds":{"tag":4},"Since":1}`))
-	if err := json.Unmarshal(answer, &got); err != nil || got.Before[policy.Deliver] != 1 || got.After[policy.Tag] != 1 || len(got.Changed) != 1 {
-		t.Errorf("%s: %v", answer, err)
 	}
 }

@@ -39,7 +39,7 @@ const (
 // Kinds of calls, for Call and Handle.
 const (
 	SearchCall = 32 // tracking: find outcomes
-	WhatIfCall = 33 // tracking: what other thresholds would have done
+	WhatIfCall = 33 // no longer used
 	RoomCall   = 34 // tracking: how much a pod can take over
 	TakeCall   = 35 // tracking: take over a segment
 	EraseCall  = 36 // tracking: erase the subjects of a person's mail
@@ -48,7 +48,7 @@ const (
 	DigestsCall = 41 // settings: which records a pod has
 	ShardsCall  = 42 // settings: send some of them
 
-	ProvisionCall = 43 // settings: whether a pod knows provisioned tenants
+	ProvisionCall = 43 // no longer used
 
 	LogbookCall = 48 // quarantine: pages of the record of what digests have listed
 

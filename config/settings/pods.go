@@ -29,8 +29,6 @@ const (
 	recordsCall = numbering.RecordsCall // a batch; the answer is empty
 	digestsCall = numbering.DigestsCall // empty; answer: 1 octet (1: it has all records), a digest of each shard (8)
 	shardsCall  = numbering.ShardsCall  // numbers of shards, 2 octets each; answer: the number of shards that it contains, 2 octets, and a batch
-
-	provisionCall = numbering.ProvisionCall // see answerProvision
 )
 
 const (
@@ -111,7 +109,6 @@ func (b *Book) tell(limit time.Duration, records batch, pods ...string) (late []
 }
 
 func (b *Book) answerPods() {
-	b.config.Pods.Handle(provisionCall, answerProvision)
 	b.config.Pods.Handle(recordsCall, func(_ context.Context, body []byte) []byte {
 		if batch(body).check() != nil {
 			return nil

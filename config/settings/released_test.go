@@ -92,10 +92,3 @@ func TestReleasedDirectoryIDAndAbsenceAreNoted(t *testing.T) {
 		}
 	})
 }
-
-func TestReleasedPodKnowsAliasDomains(t *testing.T) {
-	call, answer := released.Tenth.Read(t, "calls/43-call"), released.Tenth.Read(t, "calls/43-answer")
-	if got := answerProvision(t.Context(), []byte(call)); string(got) != answer {
-		t.Errorf("got the answer %q, want %q", got, answer)
-	}
-}

@@ -23,21 +23,22 @@ import (
 type Release string
 
 const (
-	First    Release = "d1e4c584"
-	Second   Release = "3b7d52a5"
-	Third    Release = "ad202946"
-	Fourth   Release = "f0e5c3d8"
-	Fifth    Release = "fff119cf"
-	Sixth    Release = "8725c83b"
-	Seventh  Release = "8408f020"
-	Eighth   Release = "58c5d326"
-	Ninth    Release = "12bc94a6"
-	Tenth    Release = "51097c69"
-	Eleventh Release = "7268f5f0"
-	Twelfth  Release = "f01e2b95"
+	First      Release = "d1e4c584"
+	Second     Release = "3b7d52a5"
+	Third      Release = "ad202946"
+	Fourth     Release = "f0e5c3d8"
+	Fifth      Release = "fff119cf"
+	Sixth      Release = "8725c83b"
+	Seventh    Release = "8408f020"
+	Eighth     Release = "58c5d326"
+	Ninth      Release = "12bc94a6"
+	Tenth      Release = "51097c69"
+	Eleventh   Release = "7268f5f0"
+	Twelfth    Release = "f01e2b95"
+	Thirteenth Release = "ab8a4374"
 
 	// Previous is the release whose names and pods this one still serves.
-	Previous = Twelfth
+	Previous = Thirteenth
 
 	// Trial has the samples that Third wrote for an installation without tenants. It has no tokens of its own.
 	Trial = Third + "/trial"
@@ -53,7 +54,7 @@ func Keys() seal.Keys { return seal.New([]byte("console-secret-of-the-released-s
 
 // Each runs f as a subtest for each release.
 func Each(t *testing.T, f func(t *testing.T, r Release)) {
-	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth, Eleventh, Twelfth} {
+	for _, r := range []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth, Eleventh, Twelfth, Thirteenth} {
 		t.Run(string(r), func(t *testing.T) { f(t, r) })
 	}
 }
@@ -131,6 +132,10 @@ type Tokens struct {
 	// The tenth release has Ended, and these cookies from before their domains left the file.
 	Resumed   string // of kim@back.test, whose domain has returned
 	Suspended string // of kim@gone.test, whose domain is still away
+
+	// The thirteenth release has Ended, and these.
+	EndedLink string            // the sign-in link that began the ended session
+	ByName    map[string]string // the secrets of the tokens of firm
 }
 
 // Bubble runs f in virtual time, from the moment when the samples were made, so that none has expired.

@@ -13,7 +13,7 @@ import (
 var writers = map[string]Release{
 	"0.1.0": Second, "0.2.0": Second, "0.3.0": Third, "0.4.0": Fourth, "0.5.0": Fifth,
 	"0.6.0": Sixth, "0.7.0": Seventh, "0.8.0": Eighth, "0.9.0": Ninth, "0.10.0": Tenth, "0.11.0": Eleventh,
-	"0.12.0": Twelfth,
+	"0.12.0": Twelfth, "0.13.0": Thirteenth,
 }
 
 // wantSamples checks that each release of a group such as "0.5.0, 0.9.0: `a`, `b/*`" has each of its samples.

@@ -103,3 +103,13 @@ func TestReleasedMailWithoutALastLineEndIsDelivered(t *testing.T) {
 	r.release(250, r.entryOf(vault.Held, "lea@firm.test"))
 	fieldsAbove(t, r.arrived(1)[0].Content, released.Twelfth.Read(t, "stored-unended.eml"))
 }
+
+// The envelope sender of Sue's message fails SPF, and that of Lea's passes.
+func TestReleasedCardTellsThatThePathFails(t *testing.T) {
+	r := startReleasedRig(t, released.Thirteenth, options{})
+	for mailbox, want := range map[string]bool{"sue@firm.test": true, "lea@firm.test": false} {
+		if got := r.entryOf(vault.Held, mailbox).Card.PathFails; got != want {
+			t.Errorf("the path of the mail for %s fails: %v, want %v", mailbox, got, want)
+		}
+	}
+}
