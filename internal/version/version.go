@@ -14,10 +14,10 @@ import (
 
 // Number is the release that this tree is, or will become. After a change, this package's tests name
 // the documents that repeat it.
-const Number = "0.13.0"
+const Number = "0.14.0"
 
 // Previous is the release before Number. Its processes work beside this one and hand over to it, and no older ones do.
-const Previous = "0.12.0"
+const Previous = "0.13.0"
 
 // IsBeforePrevious reports whether a version, as a program prints it, is older than Previous. So is one without a number.
 func IsBeforePrevious(printed string) bool {
