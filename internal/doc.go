@@ -6,6 +6,7 @@
 //	secrets                                 removes keys from texts that errors quote
 //	conn, hostaddr, ipaddr                  a TCP connection; this host's and a site's own addresses
 //	pace, deadline, stack                   pauses, contexts and stacks of goroutines
+//	cpulimit                                bounds the processor time of calls that cannot be interrupted
 //	byteset, casefold, lowercase, escaping  search, compare and decode text
 //	shell                                   quotes the words of commands
 //	version                                 the number of this release
