@@ -2,6 +2,7 @@ package filter
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"sluice/filter/internal/stage"
@@ -138,9 +139,13 @@ func (ch *Channel) perform(ctx context.Context, f task) {
 	}()
 	ctx, cancel := deadline.After(ctx, ch.entry.Deadline)
 	defer cancel()
+	var running sync.WaitGroup
+	running.Add(1)
+	defer running.Done()
 	overtime := time.AfterFunc(ch.entry.Deadline, func() {
 		ch.entry.left.Add(1)
 		ch.abandon(overdue)
+		awaitOverdue(&running)
 	})
 	defer func() {
 		if !overtime.Stop() {

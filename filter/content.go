@@ -3,6 +3,7 @@ package filter
 import (
 	"context"
 	"sync"
+	"time"
 
 	"sluice/mail/unpack"
 	"sluice/stream/mime"
@@ -19,6 +20,8 @@ import (
 type Content struct {
 	MIME   mime.Limits
 	Unpack unpack.Limits
+	// Time is the processor time of all scanners for a message of 5 MiB: see timeLimit. Zero means 30 s.
+	Time time.Duration
 	// Memory limits what all messages together hold while they are unpacked. Nil: only each
 	// message's own limits apply.
 	Memory *unpack.Memory
@@ -37,6 +40,7 @@ func (c Content) Open(s *Session, _ *Envelope, ch *Channel) Scanner {
 		sharer = CustomerNet(a).String()
 	}
 	b.budget = unpack.NewBudget(c.Unpack, c.Memory, sharer)
+	b.budget.Meter = ch.board.limit
 	b.parser.Limits = c.MIME
 	if b.parser.Hold == nil {
 		b.parser.Hold = b.hold

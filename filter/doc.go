@@ -101,6 +101,9 @@
 // and Chain.Wait waits for it. Each module may have a bounded number of overdue calls; above that
 // it fails without being called.
 //
+// No deadline can interrupt the calls on the session's goroutine. Together they have a limit on
+// processor time, beyond which the message is deferred (timelimit.go).
+//
 // # Below it
 //
 // Each module has a folder:

@@ -156,7 +156,7 @@ type LinkScanner interface {
 
 // An Overflower is a Scanner whose Overflow is called when the message has outgrown its window and
 // flows to the server. From then on its Write and PartData may hold the message back, for at most
-// the module's deadline in all.
+// the module's deadline in all. They wait inside Channel.Wait.
 type Overflower interface {
 	Scanner
 	Overflow()

@@ -26,7 +26,7 @@ func (b *body) attach(r *Run) {
 	}
 }
 
-// tell calls f for every receiver, in chain order.
+// tell calls f for every receiver, in chain order, unless Content has given up.
 func (b *body) tell(f func(*receiver)) {
 	for i := 0; i < len(b.receivers); {
 		i = b.tellFrom(i, f)
@@ -44,7 +44,7 @@ func (b *body) tellFrom(i int, f func(*receiver)) (next int) {
 		}
 	}()
 	for ; next < len(b.receivers); next++ {
-		if r := &b.receivers[next]; !r.channel.failed.Load() {
+		if r := &b.receivers[next]; !r.channel.failed.Load() && !b.channel.failed.Load() {
 			f(r)
 		}
 	}

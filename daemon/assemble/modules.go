@@ -45,9 +45,10 @@ func (l *Loaded) NewContent(unpacking *unpack.Memory) filter.Content {
 		},
 		Unpack: unpack.Limits{
 			Output: int64(u.Output), Leaf: int64(u.Member), Ratio: int64(u.Ratio), RatioFrom: int64(u.RatioFrom),
-			Depth: u.Depth, Entries: u.Members, Time: u.Time,
+			Depth: u.Depth, Entries: u.Members,
 			Memory: int64(u.Memory), Held: int64(u.Held), Dictionary: int64(u.Dictionary),
 		},
+		Time:   u.Time,
 		Memory: unpacking,
 	}
 }

@@ -154,10 +154,12 @@ func (s *scanner) pace() {
 		}
 		began := time.Now()
 		timer := time.NewTimer(left)
-		select {
-		case <-s.ledger.space:
-		case <-timer.C:
-		}
+		s.channel.Wait(func() {
+			select {
+			case <-s.ledger.space:
+			case <-timer.C:
+			}
+		})
 		timer.Stop()
 		for _, b := range slow {
 			if b.behind() { // otherwise the wait was for another engine

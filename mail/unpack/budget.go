@@ -8,23 +8,21 @@ import (
 // Limits bound what one message may cost. A field that is zero means the
 // default in its comment.
 type Limits struct {
-	Output     int64         // decoded bytes of all members: 512 MiB
-	Leaf       int64         // decoded bytes of one member: 256 MiB
-	Ratio      int64         // output to input, once output is over RatioFrom: 250
-	RatioFrom  int64         // bytes: 32 MiB
-	Depth      int           // containers in containers: 8
-	Entries    int           // members of all containers: 10,000
-	Time       time.Duration // for decoders, not counting waits for a processor: 30 s
-	Memory     int64         // bytes of decoders and held containers: 128 MiB
-	Held       int64         // bytes of one container held for random access: 40 MiB
-	Dictionary int64         // bytes of one dictionary or window: 64 MiB
+	Output     int64 // decoded bytes of all members: 512 MiB
+	Leaf       int64 // decoded bytes of one member: 256 MiB
+	Ratio      int64 // output to input, once output is over RatioFrom: 250
+	RatioFrom  int64 // bytes: 32 MiB
+	Depth      int   // containers in containers: 8
+	Entries    int   // members of all containers: 10,000
+	Memory     int64 // bytes of decoders and held containers: 128 MiB
+	Held       int64 // bytes of one container held for random access: 40 MiB
+	Dictionary int64 // bytes of one dictionary or window: 64 MiB
 }
 
 // withDefaults returns l with defaults for zero fields. The reasons for them:
 // Output is 20 times a large message, and no good mail is known to reach it. A
 // blank bitmap exceeds Ratio by far, but is smaller than RatioFrom. Held is the
 // largest attachment of the largest message. xz -9 declares a Dictionary of 64 MiB.
-// Time is more than a Leaf takes at byteTime.
 func (l Limits) withDefaults() Limits {
 	return Limits{
 		Output:     cmp.Or(l.Output, 512<<20),
@@ -33,23 +31,29 @@ func (l Limits) withDefaults() Limits {
 		RatioFrom:  cmp.Or(l.RatioFrom, 32<<20),
 		Depth:      cmp.Or(l.Depth, 8),
 		Entries:    cmp.Or(l.Entries, 10_000),
-		Time:       cmp.Or(l.Time, 30*time.Second),
 		Memory:     cmp.Or(l.Memory, 128<<20),
 		Held:       cmp.Or(l.Held, 40<<20),
 		Dictionary: cmp.Or(l.Dictionary, 64<<20),
 	}
 }
 
-// The time on a clock includes waiting for a processor, which is most of it on
-// a busy machine: good mail would be refused just when there is much of it.
-// The CPU time of a thread does not help, since goroutines change threads. So
-// the time counted between two readings of the clock is limited to what the
-// work can have taken: byteTime for each byte, as the slowest decoder needs on
-// a slow machine (10 MB/s), and stepTime for work without bytes.
-const (
-	byteTime = 100 * time.Nanosecond
-	stepTime = 2 * time.Millisecond
-)
+// A Meter limits the processor time of a message.
+type Meter interface {
+	// IsOver reports whether the time is used up. Readers ask often.
+	IsOver() bool
+	// Unpacked is told of n more bytes of members.
+	Unpacked(n int)
+	// End is called before a wait for memory, and Begin after it.
+	End()
+	Begin()
+}
+
+type unmetered struct{}
+
+func (unmetered) IsOver() bool { return false }
+func (unmetered) Unpacked(int) {}
+func (unmetered) End()         {}
+func (unmetered) Begin()       {}
 
 // shareFrom is the number of bytes that may be read from a file's members even if they overlap:
 // 8 MiB. Reading them costs little, and the members of damaged files sometimes overlap.
@@ -64,6 +68,7 @@ const grantSize = 256 << 10
 // notes that and stops.
 type Budget struct {
 	Limits Limits
+	Meter  Meter // by default there is no limit on time
 
 	memory *Memory
 	net    string
@@ -81,12 +86,6 @@ type Budget struct {
 	matched int // bytes of macros that patterns were tried on
 	depth   int
 
-	now     func() time.Time
-	running bool // a decoder runs
-	since   time.Time
-	spent   time.Duration
-	worked  int64 // bytes read and emitted since the last tick
-
 	end    Note // why the budget is exhausted; Rule is "" if it is not
 	pulled map[*puller]struct{}
 }
@@ -94,7 +93,7 @@ type Budget struct {
 // NewBudget returns a new budget, which the caller must Release. It takes its memory from
 // m, on behalf of net, the client's network. If m is nil, only the limits in l apply.
 func NewBudget(l Limits, m *Memory, net string) *Budget {
-	return &Budget{Limits: l.withDefaults(), memory: m, net: net, now: time.Now}
+	return &Budget{Limits: l.withDefaults(), Meter: unmetered{}, memory: m, net: net}
 }
 
 // Release stops every Reader that was not closed and frees all memory. Do not
@@ -135,7 +134,6 @@ func (b *Budget) exhaust(rule string, c Class, detail string) {
 // input counts n bytes of a container. If a Sink is running, the container is
 // itself a member of another one, so these are not bytes of the message.
 func (b *Budget) input(n int) {
-	b.worked += int64(n)
 	if b.calling == 0 {
 		b.in += int64(n)
 	} else {
@@ -147,7 +145,7 @@ func (b *Budget) input(n int) {
 // it returns false, these bytes may not be emitted.
 func (b *Budget) output(n int, leaf int64) bool {
 	b.out += int64(n)
-	b.worked += int64(n)
+	b.Meter.Unpacked(n)
 	// Members that are unpacked in turn do not count, or a .tar.gz would count
 	// twice. But at least half of all bytes count, since several readers may
 	// open the same member.
@@ -186,9 +184,9 @@ func (b *Budget) reserve(n int64) bool {
 	}
 	if need := b.used + n - b.taken; need > 0 && b.memory != nil {
 		need = (need + grantSize - 1) / grantSize * grantSize
-		was := b.clock(false) // no decoder runs while it waits
+		b.Meter.End()
 		waited, ok := b.memory.take(b.net, need, b.taken, maxWait-b.waited)
-		b.clock(was)
+		b.Meter.Begin()
 		b.waited += waited
 		if !ok {
 			b.exhaust(RuleMemory, Strained, "all")
@@ -235,34 +233,10 @@ func (b *Budget) Hold(n int64) (Note, bool) {
 	return b.end, ok
 }
 
-// clock starts or stops the clock of the decoders, and reports whether it ran
-// before. The emitter stops the clock while a Sink runs.
-func (b *Budget) clock(on bool) (was bool) {
-	was = b.running
-	if was != on {
-		b.tick()
-		b.running = on
-	}
-	return was
-}
-
-// inTime updates the clock, and returns false if the budget is exhausted.
+// inTime asks the Meter, and returns false if the budget is exhausted.
 func (b *Budget) inTime() bool {
-	if b.running {
-		b.tick()
-	}
-	if b.spent > b.Limits.Time {
-		b.exhaust(RuleTime, Exhausted, "")
+	if b.Meter.IsOver() {
+		b.exhaust(RuleTime, Strained, "")
 	}
 	return b.end.Rule == ""
-}
-
-// tick adds the time since the last tick to the time spent, if a decoder ran.
-func (b *Budget) tick() {
-	now := b.now()
-	if b.running {
-		b.spent += min(now.Sub(b.since), stepTime+time.Duration(b.worked)*byteTime)
-		b.worked = 0
-	}
-	b.since = now
 }

@@ -78,50 +78,34 @@ func TestEndedBudget(t *testing.T) {
 	}
 }
 
-// TestTime has a clock that advances a second at each look, of which only the
-// time that the work can have taken counts. The Sink's time does not count.
+// A countdown is a Meter whose time is up after a number of questions.
+type countdown struct {
+	left, unpacked int
+	calls          []string
+}
+
+func (c *countdown) IsOver() bool   { c.left--; return c.left < 0 }
+func (c *countdown) Unpacked(n int) { c.unpacked += n }
+func (c *countdown) End()           { c.calls = append(c.calls, "End") }
+func (c *countdown) Begin()         { c.calls = append(c.calls, "Begin") }
+
+// A reader tells the Meter what it has unpacked, and stops when the time is up.
 func TestTime(t *testing.T) {
-	const octets = 1_000_000 // at least 0.1 s
-	var now time.Time
-	for limit, want := range map[time.Duration][]Note{
-		100 * time.Millisecond: {{RuleTime, Exhausted, ""}},
-		5 * time.Second:        nil,
+	const octets = 1_000_000
+	for questions, want := range map[int][]Note{
+		10:     {{RuleTime, Strained, ""}},
+		10_000: nil,
 	} {
-		b := NewBudget(Limits{Time: limit}, nil, "")
-		now = time.Unix(0, 0)
-		b.now = func() time.Time {
-			now = now.Add(time.Second)
-			return now
-		}
+		b, meter := NewBudget(Limits{}, nil, ""), &countdown{left: questions}
+		b.Meter = meter
 		rec := &recorder{b: b, t: t}
 		r := Open(TypeGzip, "", b, rec)
 		r.Write(gzipped("", mixed(octets)))
 		r.Close(true)
-		if !slices.Equal(rec.notes, want) {
-			t.Errorf("limit of %v: notes %v", limit, rec.notes)
+		if whole := meter.unpacked == octets; !slices.Equal(rec.notes, want) || whole != (want == nil) {
+			t.Errorf("after %d questions: notes %v, and %d octets", questions, rec.notes, meter.unpacked)
 		}
 	}
-
-	b := NewBudget(Limits{Time: time.Nanosecond}, nil, "")
-	now = time.Unix(0, 0)
-	b.now = func() time.Time { return now }
-	slow := &slowSink{recorder: recorder{b: b, t: t}, wait: func() { now = now.Add(time.Minute) }}
-	r := Open(TypeGzip, "", b, slow)
-	r.Write(gzipped("", mixed(octets)))
-	r.Close(true)
-	if len(slow.notes) > 0 {
-		t.Errorf("the Sink's time was counted: %v", slow.notes)
-	}
-}
-
-type slowSink struct {
-	recorder
-	wait func()
-}
-
-func (s *slowSink) Data(m *Member, b []byte) {
-	s.recorder.Data(m, b)
-	s.wait()
 }
 
 // TestPanics: a panic of a library is recovered, and one of a Sink is not.
@@ -162,7 +146,7 @@ func TestPanics(t *testing.T) {
 		}()
 	}
 	b.Release()
-	if len(b.pulled) > 0 || b.running {
+	if len(b.pulled) > 0 {
 		t.Error("a reader was left")
 	}
 }
@@ -286,9 +270,10 @@ func TestBudgetWaits(t *testing.T) {
 		if !<-got {
 			t.Error("not served")
 		}
-		two.clock(true)
-		if two.reserve(1 << 19); two.end != (Note{RuleMemory, Strained, "all"}) || two.spent > 0 {
-			t.Errorf("ended with %v after %v", two.end, two.spent)
+		meter := &countdown{}
+		two.Meter = meter
+		if two.reserve(1 << 19); two.end != (Note{RuleMemory, Strained, "all"}) || !slices.Equal(meter.calls, []string{"End", "Begin"}) {
+			t.Errorf("ended with %v after %v", two.end, meter.calls)
 		}
 		if one.reserve(1 << 20); one.end != (Note{RuleMemory, Exhausted, "message"}) {
 			t.Errorf("more than all messages have: ended with %v", one.end)

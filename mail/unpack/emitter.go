@@ -35,22 +35,20 @@ type emitter struct {
 	kept *kept // the container so far, for formats whose reader goes back; else nil
 }
 
-// call runs a method of the Sink with the decoders' clock stopped. If the
-// method panics, calling stays set, so that guard knows that the Sink panicked.
+// call runs a method of the Sink. If the method panics, calling stays set, so
+// that guard knows that the Sink panicked.
 func (out *emitter) call(f func()) {
-	was := out.b.clock(false)
 	out.calling = true
 	out.b.calling++
 	f()
 	out.b.calling--
 	out.calling = false
-	out.b.clock(was)
 }
 
 // alive reports whether anything may still be emitted. If the budget is
 // exhausted, it emits a Note about that, but only once.
 func (out *emitter) alive() bool {
-	if !out.over && out.b.end.Rule != "" {
+	if !out.over && !out.b.inTime() {
 		out.end(out.b.end)
 	}
 	return !out.over
@@ -96,13 +94,11 @@ func (out *emitter) data(p []byte) bool {
 	}
 	out.size += int64(len(p))
 	// This does the same as call, but without allocating a closure for each piece.
-	was := out.b.clock(false)
 	out.calling = true
 	out.b.calling++
 	out.s.Data(out.m, p)
 	out.b.calling--
 	out.calling = false
-	out.b.clock(was)
 	return true
 }
 
@@ -197,8 +193,7 @@ func (out *emitter) copy(r io.Reader) (n int64, err error) {
 		if k > 0 && !out.data(buf[:k]) {
 			return n, errStop
 		}
-		if k == 0 && err == nil && !out.b.inTime() {
-			out.alive()
+		if k == 0 && err == nil && !out.alive() {
 			return n, errStop
 		}
 		if err == io.EOF {
@@ -222,21 +217,18 @@ func (out *emitter) discard(r io.Reader) bool {
 	return out.alive()
 }
 
-// guard runs code of a reader while the decoders' clock is running. A panic in
-// it becomes a Note of class Failed; a panic of the Sink is passed on.
+// guard runs code of a reader. A panic in it becomes a Note of class Failed; a
+// panic of the Sink is passed on.
 func (out *emitter) guard(f func()) {
-	was := out.b.clock(true)
 	defer func() {
 		if out.calling {
 			return
 		}
 		if recover() != nil {
-			out.b.clock(false)
 			out.note(RuleBroken, Failed, "panic")
 			out.close()
 			out.over = true
 		}
-		out.b.clock(was)
 	}()
 	f()
 }

@@ -20,9 +20,6 @@ const (
 	lzmaRatio = 8192
 	// lzma2Contexts is the largest sum of lc and lp in LZMA2.
 	lzma2Contexts = 4
-	// lzma2Work is the number of bytes that each chunk adds to Budget.worked,
-	// since the library makes new tables for some chunks.
-	lzma2Work = 1000
 )
 
 var errLZMA = errors.New("lzma")
@@ -93,7 +90,6 @@ func (d *decoding) window(r *bufio.Reader, dict, size int64, contexts byte) (int
 	}
 	dict = max(dict, lzma.MinDictCap)
 	memory := dict + 0x600<<contexts + 64<<10 // with the model and its other tables
-	d.out.b.worked += memory / 256            // clearing it takes time
 	return dict, d.reserve(memory)
 }
 
@@ -129,7 +125,6 @@ func (s *lzma2Source) Read(p []byte) (int, error) {
 
 // chunk reads the header of the next chunk and sets left to the size of the chunk.
 func (s *lzma2Source) chunk() error {
-	s.b.worked += lzma2Work
 	if !s.b.inTime() {
 		return errStop
 	}

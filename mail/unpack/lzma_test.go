@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/ulikunitz/xz"
 	"github.com/ulikunitz/xz/lzma"
@@ -83,10 +82,8 @@ func TestLZMADamaged(t *testing.T) {
 // LZMA2 in chunks that each ask for new tables takes no longer than it may.
 func TestLZMA2Chunks(t *testing.T) {
 	chunk := "\xC0\x00\x00\x00\x05\x5D\x00\x00\x00\x00\x00\x00" // a zero
-	s := &lzma2Source{b: NewBudget(Limits{Time: 10 * stepTime}, nil, ""), r: bufio.NewReader(strings.NewReader("\xE0" + chunk[1:] + strings.Repeat(chunk, 1000) + "\x00"))}
-	now := time.Unix(0, 0)
-	s.b.now = func() time.Time { now = now.Add(time.Second); return now }
-	s.b.clock(true)
+	s := &lzma2Source{b: NewBudget(Limits{}, nil, ""), r: bufio.NewReader(strings.NewReader("\xE0" + chunk[1:] + strings.Repeat(chunk, 1000) + "\x00"))}
+	s.b.Meter = &countdown{left: 10}
 	d := decoding{out: &emitter{b: s.b, s: deaf{}}}
 	r, err := d.lzma2(s, 4096, -1)
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 )
 
 func openPDF(b *Budget, s Sink) Reader { return Open(TypePDF, "", b, s) }
@@ -354,9 +353,7 @@ func TestPDFEmptyBlocks(t *testing.T) {
 	empty := strings.Repeat("\x00\x00\x00\xFF\xFF", 200_000)
 	data := makePDF("", pdfRoot, pdfStreamOf("/Type /ObjStm /N 1 /First 5 /Filter /FlateDecode", "\x78\x9C"+empty))
 	b := NewBudget(Limits{}, nil, "")
-	now := time.Unix(0, 0)
-	b.now = func() time.Time { now = now.Add(time.Second); return now }
-	b.spent = b.Limits.Time - 100*stepTime // which a hundred looks at the clock add
+	b.Meter = &countdown{left: 100}
 	r := openPDF(b, &told{t: t})
 	r.Write(data)
 	r.Close(true)

@@ -116,10 +116,7 @@ func (p *puller) resume(block []byte) {
 		p.out.kept.add(p.out.b, block)
 	}
 	p.in = block
-	was := p.out.b.clock(true)
-	_, more := p.next()
-	p.out.b.clock(was)
-	if !more {
+	if _, more := p.next(); !more {
 		p.out.close()
 		p.end()
 	}
@@ -152,8 +149,7 @@ func (p *puller) Read(b []byte) (int, error) {
 		if p.eof {
 			return 0, io.EOF
 		}
-		if !p.out.b.inTime() {
-			p.out.alive()
+		if !p.out.alive() {
 			return 0, errStop
 		}
 		if !p.yield(struct{}{}) {

@@ -50,7 +50,7 @@ const (
 	Middle                   // scored
 	Ambiguous                // programs may see different content
 	Exhausted                // the same content would exhaust a budget again
-	Strained                 // other messages hold the memory
+	Strained                 // other messages hold the memory, or the time is up
 	Unsupported              // the content was not read
 	Failed                   // an error in Sluice: the content is unknown
 )

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/klauspost/compress/flate"
 )
@@ -359,16 +358,13 @@ func againstZip(t *testing.T, packed []byte, r *recorder) {
 // decodes to nothing.
 func TestZipAgainInTime(t *testing.T) {
 	b := NewBudget(Limits{}, nil, "")
-	now := time.Unix(0, 0)
-	b.now = func() time.Time { now = now.Add(time.Second); return now }
-	b.spent = b.Limits.Time - 10*stepTime // which ten looks at the clock add
+	b.Meter = &countdown{left: 20}
 	k := &kept{}
 	for block := range slices.Chunk(bytes.Repeat([]byte("\x00\x00\x00\xFF\xFF"), 400_000), blockSize) {
 		k.add(b, block)
 	}
 	z := &zipReader{out: &emitter{b: b, s: deaf{}, kept: k}}
 	z.out.open(Member{})
-	b.clock(true)
 	var err error
 	z.section(0, k.size, func(r *bufio.Reader) { _, err = unDeflate(z.out, r, crc32.NewIEEE()) })
 	if n := b.end; err != errStop || n.Rule != RuleTime {

@@ -169,9 +169,12 @@ func (s *scanner) ClosePart(p *filter.Part) {
 }
 
 // hold reserves memory, and reports whether it got it.
-func (s *scanner) hold(n int64) bool {
-	note, ok := s.budget.Hold(n)
-	s.short = s.short || !ok && note.Rule != ""
+func (s *scanner) hold(n int64) (ok bool) {
+	s.channel.Wait(func() {
+		var note unpack.Note
+		note, ok = s.budget.Hold(n)
+		s.short = s.short || !ok && note.Rule != ""
+	})
 	return ok
 }
 
