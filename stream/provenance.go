@@ -25,4 +25,5 @@ func (tx *transaction) beginRun() {
 		visit = (*filter.Chain)(nil).Visit()
 	}
 	tx.run = visit.Begin(s.server.ctx, filter.Envelope{ID: tx.id, From: tx.mail.From, Size: tx.mail.Size})
+	tx.run.OnStuck(tx.abandon)
 }

@@ -138,6 +138,7 @@ type ending struct {
 	tagged    bool       // a server has it with the marks of tagged mail
 	duplicate bool
 	uncertain bool
+	stuck     bool   // a scanner has not returned
 	turns     []turn // by recipient, if the message is split
 	scan      time.Duration
 	to        *recipient // the one whose outcome the log gives for the transaction
