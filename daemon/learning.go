@@ -123,11 +123,12 @@ func (t *teacher) passToSampler(ctx context.Context, s *learning.Sampler, messag
 		filter.Entry{Module: links.Module{Sites: conf.KnownSites, Authenticates: s.Traced}},
 		s.SenderEntry(), starter.Module{}.Entry(), filter.Entry{Module: s},
 	)
+	if err == nil {
+		err = assemble.Send(context.WithoutCancel(ctx), modules, s.Envelope, message) // or the sample could be written after the return
+	}
 	if err != nil {
 		t.log.Error("a report is not learned from", "error", err)
-		return
 	}
-	assemble.Send(context.WithoutCancel(ctx), modules, s.Envelope, message) // or the sample could be written after the return
 }
 
 func (t *teacher) writeLearnedGauges(w io.Writer) {

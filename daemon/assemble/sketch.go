@@ -26,19 +26,23 @@ func NewSketcher(content filter.Content, c *fingerprint.Catalogue) (s *Sketcher,
 // Sketch returns the sketch of a message, or nil if it cannot be read.
 func (s *Sketcher) Sketch(ctx context.Context, message []byte) *fingerprint.Sketch {
 	s.last = nil
-	Send(ctx, s.chain, filter.Envelope{}, message)
+	if Send(ctx, s.chain, filter.Envelope{}, message) != nil {
+		return nil
+	}
 	return s.last
 }
 
-// Send passes a message without a client to the modules of a chain.
-func Send(ctx context.Context, chain *filter.Chain, e filter.Envelope, message []byte) {
+// Send passes a message without a client to the modules of a chain. Its only error is filter.ErrStuck.
+func Send(ctx context.Context, chain *filter.Chain, e filter.Envelope, message []byte) error {
 	visit := chain.Visit()
 	defer visit.Close()
 	run := visit.Begin(ctx, filter.Envelope{From: e.From, Size: -1})
 	defer run.Close()
-	run.Open(e.Recipients)
-	run.Write(message)
-	run.Finish(ctx)
+	return run.Supervise(func() {
+		run.Open(e.Recipients)
+		run.Write(message)
+		run.Finish(ctx)
+	})
 }
 
 // Wait returns when the modules have finished.

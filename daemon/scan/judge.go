@@ -105,17 +105,23 @@ func (s *Scanner) judge(c *scanClass, content []byte) scanOutcome {
 	before := s.decide(c, policy.AtRCPT, policy.Origin{}, early, nil)
 	awaited := policy.Origin{Author: policy.Author{Proof: policy.Awaited, Unvouched: !stream.AwaitsAuthor(run)}}
 	putOff := before.disposition.Refuses() && !s.decide(c, policy.AtRCPT, awaited, early, nil).disposition.Refuses()
-	run.Open(to)
 	var liner wire.Liner
 	liner.Scan(content, true)
 	if liner.Faults.Bare() {
 		content = s.Setup.AsDelivered(content)
 	}
-	run.Write(content)
-	findings := slices.Concat(run.Finish(ctx), own, s.Setup.HeaderFindings(content))
-	if s.Finished != nil {
-		s.Finished(run)
+	stuck := run.Supervise(func() {
+		run.Open(to)
+		run.Write(content)
+		run.Finish(ctx)
+		if s.Finished != nil {
+			s.Finished(run)
+		}
+	})
+	if stuck != nil {
+		s.Parts.Take() // a reader may still change them
 	}
+	findings := slices.Concat(run.Findings(), own, s.Setup.HeaderFindings(content))
 	about := run.AboutRecipients()
 	for i := range to {
 		findings = append(findings, about[i]...)

@@ -47,10 +47,12 @@ func (s *Scanner) Use(setup *stream.Setup, rules assemble.Rules) {
 	}
 }
 
-// Close waits until the modules have finished.
+// Close waits until the modules have finished, but not for ever.
 func (s *Scanner) Close() error {
 	s.chain.Retire()
-	return s.chain.Wait(s.Ctx)
+	ctx, cancel := context.WithTimeoutCause(s.Ctx, filter.DefaultDeadline, filter.ErrStuck)
+	defer cancel()
+	return s.chain.Wait(ctx)
 }
 
 // A scanClass has recipients to whom the same settings apply.

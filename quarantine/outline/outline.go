@@ -64,11 +64,20 @@ func Read(ctx context.Context, message io.Reader) (Outline, error) {
 	defer visit.Close()
 	run := visit.Begin(ctx, filter.Envelope{Size: -1})
 	defer run.Close()
-	run.Open(nil)
-	if _, err := io.Copy(runWriter{ctx, run}, struct{ io.Reader }{message}); err != nil { // in pieces: no WriteTo
+	stuck := run.Supervise(func() {
+		run.Open(nil)
+		_, err = io.Copy(runWriter{ctx, run}, struct{ io.Reader }{message}) // in pieces: no WriteTo
+		if err == nil {
+			run.Finish(ctx)
+		}
+	})
+	if stuck != nil {
+		return Outline{Partial: true}, nil // c may still be in use
+	}
+	if err != nil {
 		return Outline{}, fmt.Errorf("read message: %w", err)
 	}
-	incomplete := slices.ContainsFunc(run.Finish(ctx), leavesUnread)
+	incomplete := slices.ContainsFunc(run.Findings(), leavesUnread)
 
 	o := Outline{Header: chooseFields(c.header), Files: chooseFiles(c.files), Partial: incomplete || c.partial}
 	o.Text, o.Hidden = c.preview.finish()

@@ -79,8 +79,10 @@ func (c *exampleFlags) read(a *app, f func(text []byte, spam bool)) error {
 		spam, seen = kind.spam, 0
 		r := a.newMailReader(kind.name, int(conf.Limits.MaxMessage))
 		r.Good = !kind.spam
-		err := r.ReadEach(kind.files, func(_ string, content []byte) {
-			assemble.Send(a.ctx, chain, filter.Envelope{}, form.AsDelivered(unwrapped(content)))
+		err := r.ReadEach(kind.files, func(name string, content []byte) {
+			if err := assemble.Send(a.ctx, chain, filter.Envelope{}, form.AsDelivered(unwrapped(content))); err != nil {
+				fmt.Fprintf(a.stderr, "sluice: left out: %s: %v\n", name, err)
+			}
 		})
 		if seen == 0 {
 			return fmt.Errorf("%s: %w", kind.name, cmp.Or(err, mailfile.ErrNoMessage))
