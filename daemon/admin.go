@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"sluice/daemon/assemble"
+	"sluice/internal/cpulimit"
 )
 
 // A webServer serves HTTP on all sockets with one name.
@@ -97,6 +98,10 @@ func answer(w http.ResponseWriter, status int, text string) {
 func (p *Proxy) serveLive(w http.ResponseWriter, _ *http.Request) {
 	if !p.alive() {
 		answer(w, http.StatusServiceUnavailable, "an accept loop does not answer")
+		return
+	}
+	if !p.stopping.Load() && wantsRestart(cpulimit.CountStuck(), time.Since(p.began)) {
+		answer(w, http.StatusServiceUnavailable, "a scan does not end")
 		return
 	}
 	answer(w, http.StatusOK, "ok")

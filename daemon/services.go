@@ -158,6 +158,7 @@ func (p *Proxy) openServices(conf site.Config) error {
 		{"evictions", watchEvictions(pod, phase)},
 		{"memory", watchMemory(pod, campaigns)},
 		{"container", watchContainer(here, log)},
+		{"stuck scans", watchStuck(phase, log)},
 		{"flow", flow.open(server, shelving, pod, keeper, phase)}, // it explains failing mail by the problems above
 		{"notices", openNotices(mailer, p.status, pod, keeper, resolver, stores.keys, &p.notices, phase)},
 		{"summaries", openSummaries(mailer, p.status, pod, keeper, phase)},

@@ -45,7 +45,8 @@ func needPeer(t *testing.T, err error) {
 
 // runIsolated runs the test again as the first process of new namespaces for processes, mounts, network and control
 // groups, and calls test there. However that process ends, the kernel then ends all others and drops their mounts.
-func runIsolated(t *testing.T, test func(*testing.T)) {
+// Each of prepare runs before, where there is a network, and returns a variable for the test's environment.
+func runIsolated(t *testing.T, test func(*testing.T), prepare ...func(*testing.T) string) {
 	if isIsolated() {
 		test(t)
 		return
@@ -70,6 +71,9 @@ func runIsolated(t *testing.T, test func(*testing.T)) {
 	}
 	again := exec.CommandContext(t.Context(), must(os.Executable()), "-test.run=^"+strings.ReplaceAll(t.Name(), "/", "$/^")+"$", "-test.v", "-test.timeout=15m")
 	again.Env = append(os.Environ(), packageVariable+"="+deb)
+	for _, f := range prepare {
+		again.Env = append(again.Env, f(t))
+	}
 	again.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET | syscall.CLONE_NEWCGROUP,
 		UseCgroupFD: true, CgroupFD: int(group.Fd()), Pdeathsig: syscall.SIGKILL,

@@ -17,6 +17,7 @@ const (
 	EngineDown         Code = "engine_down"
 	ModuleDown         Code = "module_down"
 	ModuleFailing      Code = "module_failing"
+	ScanStuck          Code = "scan_stuck"
 	ServerDown         Code = "server_down"
 	Spooling           Code = "spooling"
 	SpoolWaiting       Code = "spool_waiting"
@@ -92,6 +93,7 @@ var kinds = map[Code]struct {
 	EngineDown:         {Warning, 5 * time.Minute},
 	ModuleDown:         {Critical, 2 * time.Minute},
 	ModuleFailing:      {Warning, 15 * time.Minute},
+	ScanStuck:          {Critical, 2 * time.Minute},
 	ServerDown:         {Warning, 5 * time.Minute},
 	Spooling:           {Waiting, time.Minute},
 	SpoolWaiting:       {Warning, 24 * time.Hour},
