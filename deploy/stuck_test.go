@@ -42,6 +42,10 @@ func TestStuckScanIsReplaced(t *testing.T) {
 			t.Error("the stuck message holds no memory")
 		}
 		w.want(w.sendNew(letter{to: "ann"}), "250 ")
+		const showWatchdog = "systemctl show --property WatchdogTimestampMonotonic sluice"
+		heard := w.run(showWatchdog)
+		await(t, "a word to the watchdog", func() bool { return w.run(showWatchdog) != heard })
+		w.want(w.run("systemctl show --property NRestarts sluice"), "NRestarts=0")
 		w.run("systemctl restart sluice")
 		w.awaitLog("stopped", 2)
 

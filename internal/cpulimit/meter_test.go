@@ -43,6 +43,17 @@ func TestUsage(t *testing.T) {
 	}
 }
 
+// A call that needs a little more of a processor is not stuck, although that takes long among 100 others.
+func TestSlowCallIsNotStuck(t *testing.T) {
+	u := usage{exceeded: true}
+	for u.overdueCPU < 1500*time.Millisecond {
+		u.add(sampleEvery, sampleEvery/100, 0)
+	}
+	if u.overdue < stuckAfter || u.isStuck() {
+		t.Errorf("after %v it is stuck: %v", u.overdue, u.isStuck())
+	}
+}
+
 // An owner counts what it is told.
 type owner struct{ exceeded, stuck atomic.Int32 }
 
