@@ -56,7 +56,7 @@ func addStoreAtOnce(t *testing.T) {
 		w.wantRefusal(commands, "no new process", "is as it was")
 		w.run("rm /etc/sluice/vault.key")
 	})
-	w.checkNothingLost("the new store", "rcpt=ann@example.test", func() { w.sendDuring(2, func() { t.Log(w.run(commands)) }) })
+	w.checkNothingLost("the new store", "rcpt=ann@example.test", func() { w.sendDuring(0, func() { t.Log(w.run(commands)) }) })
 	w.want(w.run(commands), "Nothing to add")
 	w.wantRefusal("sluice setup --store=settings --apply", "takes no store away")
 	w.checkNothingLost("the reboot", "rcpt=ann@example.test", w.rebootInOrder)

@@ -87,7 +87,7 @@ func (w *week) replacePackage(script string) string {
 }
 
 // sendDuring sends mail from before an event until after it. Each message must arrive once. A sender may have to
-// connect again once for each live upgrade in the event, as the old process ends the sessions that have no transaction.
+// connect again once for each live upgrade from 0.13.0, as that release ends the sessions that have had no transaction.
 func (w *week) sendDuring(upgrades int, event func()) {
 	var isOver atomic.Bool
 	var senders sync.WaitGroup

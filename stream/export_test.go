@@ -43,3 +43,6 @@ func DoubtSooner(t testing.TB) { setUntilEnd(t, &impatience, 20*impatience) }
 
 // AwaitLateReplies waits until the late replies of servers have been noted. No session may be open.
 func (s *Server) AwaitLateReplies() { s.late.Wait() }
+
+// SetNewSilence sets how long a new session may be silent in a shutdown, by setUntilEnd.
+func SetNewSilence(t testing.TB, d time.Duration) { setUntilEnd(t, &newSilence, d) }

@@ -46,9 +46,6 @@ func (tx *transaction) newHandOver() *handOver {
 func (h *handOver) Open(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, error) {
 	h.Close()
 	h.conn = h.server.connectOwn(&Listener{provenance: h.provenance}, h.peer, h.local)
-	if h.conn == nil {
-		return nil, errHandOver
-	}
 	defer h.conn.closeWith(ctx)()
 	if r := h.conn.begin(h.helo, h.mail); r.Class() >= 4 {
 		return nil, &wire.ReplyError{Reply: r}
@@ -56,7 +53,7 @@ func (h *handOver) Open(ctx context.Context, to []wire.Rcpt) ([]wire.Reply, erro
 	return h.Add(ctx, to)
 }
 
-// errHandOver means that there is no session with ourselves, as the server is stopping.
+// errHandOver means that there is no session with ourselves.
 var errHandOver = &wire.ReplyError{Reply: wire.ReplyLocal, Err: errors.New("no session for our own domains")}
 
 // Add implements upstream.Leg.

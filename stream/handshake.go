@@ -52,7 +52,7 @@ const (
 // explainHandshake returns the rule for the error of a handshake, or "" if it is not worth a line.
 func (s *session) explainHandshake(err error) string {
 	switch {
-	case conn.IsTimeout(err) && s.server.interrupted(s.phase.Load()):
+	case conn.IsTimeout(err) && s.interrupted():
 		return cuts[cutShutdown].rule
 	case conn.IsTimeout(err):
 		return ruleTLSTimeout

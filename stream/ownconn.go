@@ -36,12 +36,8 @@ func (c ownSide) LocalAddr() net.Addr  { return net.TCPAddrFromAddrPort(c.local)
 const ownExtensions = wire.Size | wire.EightBitMIME | wire.SMTPUTF8 | wire.DSN | wire.RequireTLS | wire.Chunking
 
 // connectOwn begins a session with ourselves, as if peer had connected to l at the address local.
-// It returns nil if the server has stopped. Otherwise the caller must call end.
+// The caller must be one that Shutdown waits for: a session, or one that mayServe has admitted. It must call end.
 func (s *Server) connectOwn(l *Listener, peer, local netip.AddrPort) *ownConn {
-	if !s.mayServe(nil) {
-		return nil
-	}
-	defer s.serving.Done()
 	near, far := net.Pipe()
 	s.start(l, ownSide{far, peer, local})
 	return &ownConn{Conn: near}

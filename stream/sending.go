@@ -65,10 +65,11 @@ func (s *Server) Send(ctx context.Context, m Sending) ([]wire.Reply, error) {
 	all := func(r wire.Reply) []wire.Reply { return slices.Repeat([]wire.Reply{r}, len(m.To)) }
 	hostname := s.Setup().Hostname
 	m.ended = make(chan []outcome, 1)
-	c := s.connectOwn(&Listener{provenance: policy.Provenance{Direction: policy.OwnMail}, sending: &m}, thisHost, thisHost)
-	if c == nil {
+	if !s.mayServe(nil) {
 		return all(wire.ReplyShutdown.With(hostname)), nil
 	}
+	c := s.connectOwn(&Listener{provenance: policy.Provenance{Direction: policy.OwnMail}, sending: &m}, thisHost, thisHost)
+	s.serving.Done()
 	defer c.end()
 	defer c.closeWith(ctx)()
 

@@ -24,10 +24,11 @@ func (s *Server) StopAccepting() {
 // interruptEvery is the interval at which Shutdown ends sessions that have become idle: 50 ms.
 const interruptEvery = 50 * time.Millisecond
 
-// Shutdown stops accepting and ends all sessions: idle ones get 421 at once, and transactions may
-// finish within Setup's Shutdown.Grace. If a server already has the end of the message,
-// Shutdown.Commit is added. Shutdown returns nil when no session is left. If ctx ends first, it
-// closes all connections and returns ctx.Err(): no mail is lost (I7), but some may be sent twice.
+// Shutdown stops accepting and ends all sessions. Within Setup's Shutdown.Grace, transactions may
+// finish, and a session that has had none may have one; the others get 421 at once. If a server already
+// has the end of the message, Shutdown.Commit is added. Shutdown returns nil when no session is left.
+// If ctx ends first, it closes all connections and returns ctx.Err(): no mail is lost (I7), but some
+// may be sent twice.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.init()
 	s.StopAccepting()
@@ -80,14 +81,24 @@ func (s *Server) awaitIdle() <-chan struct{} {
 	return idle
 }
 
-// interrupted reports whether a session in the given phase must not wait for its client any
-// longer.
-func (s *Server) interrupted(phase int32) bool {
-	switch phase {
+// newSilence is how long a client that has had no transaction may be silent in a shutdown: 5 s. A sender
+// needs a round trip for its next command. A health check, a scanner or a pooled connection may never
+// send one, and must not hold up a stop for the whole grace.
+var newSilence = 5 * time.Second
+
+// interrupted reports whether the session must not wait for its client any longer. Any goroutine may call it.
+func (s *session) interrupted() bool {
+	if !s.server.stopping.Load() {
+		return false
+	}
+	switch s.phase.Load() {
+	case phaseNew:
+		silence := time.Since(s.began) - time.Duration(s.prompted.Load())
+		return silence > newSilence || s.server.cutting.Load()
 	case phaseIdle:
-		return s.stopping.Load()
+		return true
 	case phaseOpen:
-		return s.cutting.Load()
+		return s.server.cutting.Load()
 	}
 	return false
 }
@@ -97,7 +108,7 @@ func (s *Server) interrupt() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for ss := range s.sessions {
-		if s.interrupted(ss.phase.Load()) {
+		if ss.interrupted() {
 			ss.conn.SetReadDeadline(longAgo)
 		}
 	}

@@ -50,6 +50,15 @@ func shuttable(grace time.Duration) func(*config) {
 // long is a grace that no test reaches.
 const long = time.Minute
 
+// dialIdle returns a client that has had a transaction.
+func (s *sluice) dialIdle() *smtptest.Client {
+	s.t.Helper()
+	c := s.dial()
+	c.Send("MAIL FROM:<a@x.test>", "RSET")
+	c.Want("250 *", "250 *")
+	return c
+}
+
 // TestShutdownInEveryPhase checks that idle clients get 421 at once, and that transactions may
 // finish.
 func TestShutdownInEveryPhase(t *testing.T) {
@@ -66,7 +75,7 @@ func TestShutdownInEveryPhase(t *testing.T) {
 
 	waiting := sendPart(t, s.addr, false, shortMessage+".\r\n") // waits for the server's reply
 	<-committing
-	idle := s.dial()
+	idle := s.dialIdle()
 	mail := s.dial()
 	mail.Send("MAIL FROM:<a@x.test>")
 	mail.Want("250 *")
@@ -92,6 +101,110 @@ func TestShutdownInEveryPhase(t *testing.T) {
 	waiting.Closed()
 	<-stopped
 	s.messages(3)
+}
+
+// beginStop returns when a shutdown has begun. The channel closes at its end.
+func (s *sluice) beginStop(idle *smtptest.Client) <-chan struct{} {
+	s.t.Helper()
+	stopped := make(chan struct{})
+	go func() { defer close(stopped); s.stop() }()
+	idle.Want("421 4.3.2 *")
+	return stopped
+}
+
+// A client may send one message, wherever the shutdown finds it on its way to MAIL. The message is for
+// one of our own domains, so it needs a further session, with ourselves.
+func TestShutdownLetsNewSessionsSend(t *testing.T) {
+	stream.SetNewSilence(t, time.Hour)
+	steps := []struct {
+		name string
+		do   func(c *smtptest.Client)
+	}{
+		{"PROXY header", func(c *smtptest.Client) { c.Send("PROXY TCP4 " + firmHost + " 127.0.0.1 4711 25") }},
+		{"EHLO", (*smtptest.Client).Hello},
+		{"STARTTLS", func(c *smtptest.Client) { c.Send("STARTTLS"); c.Want("220 *") }},
+		{"handshake", func(c *smtptest.Client) { c.Secure(smtptest.TheCA().ClientConfig("mx.test")) }},
+		{"second EHLO", func(c *smtptest.Client) { c.Do("EHLO client.test") }},
+		{"AUTH", func(c *smtptest.Client) { c.Send("AUTH PLAIN"); c.Want("334*") }},
+		{"password", func(c *smtptest.Client) {
+			c.Send(strings.TrimPrefix(plainLogin("firm-mail", "firm's password"), "AUTH PLAIN "))
+			c.Want("235 *")
+		}},
+		{"RSET", func(c *smtptest.Client) { c.Send("RSET"); c.Want("250 *") }},
+		{"MAIL", func(c *smtptest.Client) { c.Envelope("a@y.test", "b@x.test") }},
+	}
+	for i, next := range steps {
+		t.Run("before "+next.name, func(t *testing.T) {
+			h := startSmartHost(t, nil, shuttable(time.Hour), func(c *config) { c.Listener.Proxy = hostOnly("127.0.0.1") })
+			idle := smtptest.Dial(t, h.addr)
+			steps[0].do(idle)
+			idle.Hello()
+			idle.Send("MAIL FROM:<a@y.test>", "RSET")
+			idle.Want("250 *", "250 *")
+			c := smtptest.Dial(t, h.addr)
+			for _, step := range steps[:i] {
+				step.do(c)
+			}
+			smtptest.Await(t, smtptest.Patience, "second session", func() bool { return h.server.Sessions() == 2 })
+
+			stopped := h.beginStop(idle)
+			for _, step := range steps[i:] {
+				step.do(c)
+			}
+			if got := c.Data("From: a@y.test\r\n\r\nText\r\n"); !strings.HasPrefix(got, "250 ") {
+				t.Errorf("got %q", got)
+			}
+			c.Want("421 4.3.2 *")
+			c.Close()
+			<-stopped
+			h.messages(1)
+		})
+	}
+}
+
+// A client that never begins a transaction is dismissed after its silence, or else after the grace.
+func TestShutdownDismissesNewSessions(t *testing.T) {
+	for name, times := range map[string]struct{ silence, grace time.Duration }{
+		"silence": {time.Millisecond, time.Hour},
+		"grace":   {time.Hour, time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			stream.SetNewSilence(t, times.silence)
+			s := startSluice(t, startServer(t, nil), func(c *config) {
+				c.Setup.Shutdown = stream.Shutdown{Grace: times.grace, Commit: time.Hour}
+			})
+			mute := smtptest.Dial(t, s.addr)
+			mute.Want("220 *")
+			pooled := s.dial()
+			s.stop()
+			mute.Want("421 4.3.2 *")
+			pooled.Want("421 4.3.2 *")
+		})
+	}
+}
+
+// The silence counts from our last reply, so a client that keeps talking may take longer than that.
+func TestShutdownWaitsForSlowNewSession(t *testing.T) {
+	smtptest.Bubble(t, func(t *testing.T) {
+		setup := stream.Setup{Hostname: "mx.test", Policy: newPolicy(t, policy.Settings{})}.WithDefaults()
+		s := &stream.Server{Setup: func() *stream.Setup { return setup }, Notes: &smtptest.Notes{}}
+		sender, ours := net.Pipe()
+		go s.Serve(&stream.Listener{Listener: &slowListener{stop: make(chan struct{}), conn: ours}})
+		synctest.Wait()
+		stopped := make(chan error)
+		go func() { stopped <- s.Shutdown(t.Context()) }()
+		c := smtptest.NewClient(t, sender)
+		c.Want("220 *")
+		for _, command := range []string{"HELO client.test", "NOOP", "RSET", "MAIL FROM:<a@x.test>"} {
+			time.Sleep(4 * time.Second)
+			c.Send(command)
+			c.Want("250 *")
+		}
+		c.Close()
+		if err := <-stopped; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestShutdownRunsOut checks that unfinished transactions get 421 or 451 when the grace is over,
@@ -273,7 +386,7 @@ func (l *slowListener) Accept() (net.Conn, error) {
 	return l.conn, nil
 }
 
-// TestShutdownGreetsTheLast checks that a client which connects during the shutdown gets 421.
+// TestShutdownGreetsTheLast checks that a client which connects during the shutdown is greeted.
 func TestShutdownGreetsTheLast(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		snapshot, err := policy.New(policy.Settings{})
@@ -299,7 +412,7 @@ func TestShutdownGreetsTheLast(t *testing.T) {
 		synctest.Wait() // until the client has read it
 		select {
 		case line := <-greeted:
-			if !strings.HasPrefix(line, "220 ") && !strings.HasPrefix(line, "421 ") {
+			if !strings.HasPrefix(line, "220 ") {
 				t.Errorf("greeting %q", line)
 			}
 		default:

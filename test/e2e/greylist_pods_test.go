@@ -67,7 +67,7 @@ func TestGreylistOfAllPods(t *testing.T) {
 	want(send(members[2], "a@two.test"), "250 ")
 	pods[0].signal(syscall.SIGUSR2)
 	pid := int(pods[0].await("handed over")["pid"].(float64))
-	pods[0].await("stopped") // else it may take the next connection and close it with 421
+	pods[0].await("stopped") // else it may take the next connection
 	want(send(members[0], "a@three.test"), "250 ")
 	_ = syscall.Kill(pid, syscall.SIGTERM)
 	pods[0].gone()

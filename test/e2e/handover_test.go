@@ -181,7 +181,7 @@ func TestHandOverRefusesNobody(t *testing.T) {
 				default:
 				}
 				line, err := greet(address)
-				if err != nil || !strings.HasPrefix(line, "220 ") && !strings.HasPrefix(line, "421 ") {
+				if err != nil || !strings.HasPrefix(line, "220 ") {
 					failed.Add(1)
 					t.Errorf("greeting %q, %v", line, err)
 					return
