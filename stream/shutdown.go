@@ -24,11 +24,15 @@ func (s *Server) StopAccepting() {
 // interruptEvery is the interval at which Shutdown ends sessions that have become idle: 50 ms.
 const interruptEvery = 50 * time.Millisecond
 
+// cutWait is how long Shutdown waits for sessions whose connections it has closed: 1 s. One that is
+// stuck in a scanner never notices the close.
+const cutWait = time.Second
+
 // Shutdown stops accepting and ends all sessions. Within Setup's Shutdown.Grace, transactions may
 // finish, and a session that has had none may have one; the others get 421 at once. If a server already
 // has the end of the message, Shutdown.Commit is added. Shutdown returns nil when no session is left.
-// If ctx ends first, it closes all connections and returns ctx.Err(): no mail is lost (I7), but some
-// may be sent twice.
+// If ctx ends first, it closes all connections and returns ctx.Err(), even if a session is still
+// running: no mail is lost (I7), but some may be sent twice.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.init()
 	s.StopAccepting()
@@ -41,6 +45,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.serving.Wait() // or the last client would get no greeting
 	idle, ended := s.awaitIdle(), ctx.Done()
 	var err error
+	var abandoned <-chan time.Time
 	for waiting := true; waiting; {
 		s.interrupt()
 		select {
@@ -55,6 +60,9 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		case <-ended:
 			err, ended = ctx.Err(), nil
 			s.cut()
+			abandoned = time.After(cutWait)
+		case <-abandoned:
+			waiting = false
 		}
 	}
 	s.cancel()
