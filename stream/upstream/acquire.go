@@ -233,9 +233,8 @@ func (p *Servers) await(ctx context.Context, pl *pool, r *request) (*session, er
 // awaitSlot queues for a connection. It returns a kept session, or nil if the client may open one.
 func (p *Servers) awaitSlot(ctx context.Context, pl *pool, client *Client, until time.Time) (*session, error) {
 	w := pl.host.wait(pl, client, p.now())
-	timer, pauses := time.NewTimer(time.Until(until)), time.NewTicker(pl.host.grace()/2)
+	timer := time.NewTimer(time.Until(until))
 	defer timer.Stop()
-	defer pauses.Stop()
 	for {
 		var late error
 		select {
@@ -248,7 +247,7 @@ func (p *Servers) awaitSlot(ctx context.Context, pl *pool, client *Client, until
 				return nil, nil
 			}
 			return u, nil
-		case <-pauses.C:
+		case <-pl.host.reclaims:
 			p.reclaim(pl.host)
 		case <-timer.C:
 			late = errNoSlot

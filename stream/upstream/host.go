@@ -29,6 +29,9 @@ type host struct {
 	voice   *health // see pool.voice
 	remote  bool    // it gets outgoing mail
 
+	// Each tick wakes one of the clients that wait, to reclaim paused sessions for all. It costs nothing while none waits.
+	reclaims <-chan time.Time
+
 	// Guarded by Servers.mu.
 	configured bool // a route names it; else only an MX answer does
 	pools      map[poolID]*pool
@@ -55,6 +58,7 @@ func newHost(address string, now time.Time) *host {
 	return &host{
 		address: address, sessions: conn.Pool[*session]{Limit: policy.DefaultMaxConnections}, most: policy.DefaultMaxConnections, used: now,
 		nets: make(map[string]int), pools: make(map[poolID]*pool), health: make(map[termsID]*health),
+		reclaims: time.Tick(pauseGrace / 2),
 	}
 }
 
