@@ -133,10 +133,11 @@ func FuzzSevenZip(f *testing.F) {
 type rarFile struct {
 	name   string
 	data   string
-	method int // 0: stored
-	flags  int // of RAR 4; of RAR 5: bit 0 encrypted
-	window int // of RAR 5: the bits in the method
-	size   int // unpacked, if it is not len(data)
+	method int  // 0: stored
+	flags  int  // of RAR 4; of RAR 5: bit 0 encrypted
+	window int  // of RAR 5: the bits in the method
+	size   int  // unpacked, if it is not len(data)
+	old    bool // of RAR 4: packed as by RAR 2.0
 }
 
 func rar4Block(kind byte, flags int, body string) []byte {
@@ -159,7 +160,11 @@ func makeRAR4With(flags int, files ...rarFile) []byte {
 		b = binary.LittleEndian.AppendUint32(b, uint32(size))
 		b = append(b, 2)
 		b = binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE([]byte(f.data)))
-		b = append(b, 0, 0, 0, 0, 29, byte(0x30+f.method))
+		version := byte(29)
+		if f.old {
+			version = 20
+		}
+		b = append(b, 0, 0, 0, 0, version, byte(0x30+f.method))
 		b = binary.LittleEndian.AppendUint16(b, uint16(len(f.name)))
 		b = append(append(b, 0, 0, 0, 0), f.name...)
 		out = append(append(out, rar4Block(0x74, 0x8000|f.flags, string(b))...), f.data...)

@@ -34,6 +34,31 @@ func (d *decoding) close() {
 	d.pooled, d.memory = nil, 0
 }
 
+// charge counts work that yields no content like n bytes of content, so that the same
+// limits bound it. It returns false if the budget is exhausted.
+func (out *emitter) charge(n int) bool { return out.b.output(n, 0) || out.alive() }
+
+// counted returns a reader of what passes from one decoder to the next. Each can multiply the
+// data, while the last yields nothing. So the bytes are charged, as far as no content came of them.
+func (d *decoding) counted(r io.Reader) io.Reader {
+	return &countedReader{out: d.out, r: r, due: d.out.b.out}
+}
+
+type countedReader struct {
+	out *emitter
+	r   io.Reader
+	due int64 // what Budget.out must have reached before the next read
+}
+
+func (c *countedReader) Read(p []byte) (int, error) {
+	if !c.out.charge(int(max(0, c.due-c.out.b.out))) {
+		return 0, errStop
+	}
+	n, err := c.r.Read(p)
+	c.due += int64(n)
+	return n, err
+}
+
 // A decompressor emits the content of a compressed stream as data of the open
 // member, writes it to sum, and returns its size.
 type decompressor func(out *emitter, r *bufio.Reader, sum io.Writer) (int64, error)

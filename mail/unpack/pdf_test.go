@@ -347,17 +347,3 @@ func TestPDFManyFilters(t *testing.T) {
 		}
 	}
 }
-
-// A stream that decodes to nothing ends with the time of its decoders.
-func TestPDFEmptyBlocks(t *testing.T) {
-	empty := strings.Repeat("\x00\x00\x00\xFF\xFF", 200_000)
-	data := makePDF("", pdfRoot, pdfStreamOf("/Type /ObjStm /N 1 /First 5 /Filter /FlateDecode", "\x78\x9C"+empty))
-	b := NewBudget(Limits{}, nil, "")
-	b.Meter = &countdown{left: 100}
-	r := openPDF(b, &told{t: t})
-	r.Write(data)
-	r.Close(true)
-	if n := b.end; n.Rule != RuleTime {
-		t.Errorf("%v", n)
-	}
-}

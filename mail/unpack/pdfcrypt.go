@@ -20,6 +20,10 @@ import (
 const pdfPad = "\x28\xBF\x4E\x5E\x4E\x75\x8A\x41\x64\x00\x4E\x56\xFF\xFA\x01\x08" +
 	"\x2E\x2E\x00\xB6\xD0\x68\x3E\x80\x2F\x0C\xA9\xFE\x64\x53\x69\x7A"
 
+// pdfKeyCost is charged for each encryption dictionary that is tried: 32 KiB. A key
+// for AES-256 takes a millisecond.
+const pdfKeyCost = 32 << 10
+
 // unlock finds the encryption dictionary and the key for an empty password.
 func (p *pdf) unlock() {
 	if !p.encrypt {
@@ -35,12 +39,16 @@ func (p *pdf) unlock() {
 			if lex.next().kind == pdfDictOpen {
 				dicts = append(dicts, lex.at)
 			}
+			p.out.charge(lex.at - at) // objects may overlap
 		}
 	}
 	if p.encryptAt > 0 {
 		dicts = append(dicts, p.encryptAt)
 	}
 	for _, at := range dicts {
+		if !p.out.charge(pdfKeyCost) {
+			return
+		}
 		s := make(pdfSecurity)
 		s.read(&pdfLexer{b: p.data[at:min(at+64<<10, len(p.data))]}, "")
 		if string(s["Filter"].text) != "Standard" {
@@ -50,6 +58,9 @@ func (p *pdf) unlock() {
 			if key := s.key(id); key != nil {
 				p.cipher = &pdfCipher{key: key, streams: s.method("StmF"), text: s.method("StrF")}
 				return
+			}
+			if s["R"].n >= 5 { // its key does not depend on the identifier
+				break
 			}
 		}
 	}

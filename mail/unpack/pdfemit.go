@@ -9,12 +9,13 @@ import (
 
 // emit emits addresses, scripts and attached files.
 func (p *pdf) emit() {
-	for _, num := range p.uriRefs {
+	for _, num := range distinct(p.uriRefs) {
 		p.uris = append(p.uris, p.strings[num]) // empty if there is no such string
 	}
 	for _, v := range p.uris {
 		p.out.address(p.decode(v, maxLink+1))
 	}
+	p.refs = distinct(p.refs)
 	for _, num := range p.refs {
 		p.scripts = append(p.scripts, p.strings[num])
 	}
@@ -30,6 +31,16 @@ func (p *pdf) emit() {
 		p.out.add(Member{Names: []string{"form.xml"}, Size: int64(len(b)), Text: true}, b)
 	})
 	p.attached(done)
+}
+
+// distinct removes repeated references, since each would have its string decoded again.
+func distinct(objects []int) []int {
+	seen := make(map[int]bool)
+	return slices.DeleteFunc(objects, func(num int) bool {
+		again := seen[num]
+		seen[num] = true
+		return again
+	})
 }
 
 // decode returns at most limit bytes of a string, decrypted if it was encrypted.
@@ -58,7 +69,7 @@ func (p *pdf) streamsAs(objects []int, done map[int]bool, f func([]byte)) {
 	for _, num := range objects {
 		for _, i := range p.byNum[num] {
 			if done[i] || !p.out.alive() {
-				continue
+				break // the streams of one number are done together
 			}
 			done[i] = true
 			b := p.inflate(&p.streams[i], pdfScript)
@@ -78,10 +89,11 @@ func (p *pdf) attached(done map[int]bool) {
 		}
 		for _, num := range f.objects {
 			for _, i := range p.byNum[num] {
-				if !done[i] {
-					done[i] = true
-					p.file(&p.streams[i], names)
+				if done[i] || !p.out.alive() {
+					break // as in streamsAs
 				}
+				done[i] = true
+				p.file(&p.streams[i], names)
 			}
 		}
 	}

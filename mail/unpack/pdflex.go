@@ -31,6 +31,8 @@ type pdfToken struct {
 	n    int // value of a number
 }
 
+func (t pdfToken) is(kind pdfKind, text string) bool { return t.kind == kind && string(t.text) == text }
+
 // A pdfLexer cuts text into tokens. It never fails: anything that it does not
 // know is a word.
 type pdfLexer struct {

@@ -162,7 +162,9 @@ func (o *pdfObject) take(d *pdfDict, key string, t pdfToken) {
 		if in := o.dict(); (key == "DecodeParms" || key == "DP") && len(d.parms) < pdfFilters {
 			d.parms = append(d.parms, in.own)
 		} else if namesFile(key) {
-			d.targets = append(d.targets, in.targets...)
+			for _, target := range in.targets {
+				o.p.addTarget(d, target)
+			}
 		}
 	case t.kind == pdfName && key == "Type":
 		d.kind = string(t.text)
@@ -171,8 +173,8 @@ func (o *pdfObject) take(d *pdfDict, key string, t pdfToken) {
 	case t.kind == pdfString, t.kind == pdfHex:
 		o.text(d, key, t)
 	case t.kind == pdfNumber && key != "-":
-		after := o.lex
-		if gen, r := after.next(), after.next(); gen.kind == pdfNumber && r.kind == pdfWord && string(r.text) == "R" {
+		after := o.lex // it must not pass the object's end, since pdf.work would not count that
+		if after.next().kind == pdfNumber && after.next().is(pdfWord, "R") {
 			o.lex = after
 			o.p.reference(d, key, t.n)
 		} else {

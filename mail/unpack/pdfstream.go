@@ -87,6 +87,8 @@ const (
 	// pdfRow bounds a row of a predictor: 1 MiB. Rows of object streams have a few
 	// bytes.
 	pdfRow = 1 << 20
+	// pdfFilterCost is charged for making a filter: 1 KiB.
+	pdfFilterCost = 1 << 10
 )
 
 // A pdfChain reads data through the filters of a stream.
@@ -97,7 +99,7 @@ type pdfChain struct {
 
 // pdfDecode returns a reader that decodes b through the filters. The caller must close it.
 func pdfDecode(out *emitter, b []byte, filters []string, parms []pdfParms) (*pdfChain, error) {
-	c := &pdfChain{timed{out.b, bytes.NewReader(b)}, decoding{out: out}}
+	c := &pdfChain{bytes.NewReader(b), decoding{out: out}}
 	for i, name := range filters {
 		own := pdfParms{early: 1}
 		if i < len(parms) {
@@ -113,6 +115,10 @@ func pdfDecode(out *emitter, b []byte, filters []string, parms []pdfParms) (*pdf
 
 // filter adds a filter to the chain.
 func (c *pdfChain) filter(name string, parms pdfParms) error {
+	if !c.out.charge(pdfFilterCost) {
+		return errStop
+	}
+	c.Reader = c.counted(c.Reader)
 	switch name {
 	case "FlateDecode", "Fl":
 		r, err := c.inflate(c.Reader, true) // PDF readers ignore a wrong header or checksum
@@ -151,6 +157,9 @@ func (c *pdfChain) predict(r io.Reader, parms pdfParms) error {
 	row := (bits*parms.columns + 7) / 8
 	if row > pdfRow {
 		return nil
+	}
+	if !c.out.charge(row) { // it is made and decoded whole, however little of it is used
+		return errStop
 	}
 	p := &pdfPredictor{r: r, png: parms.predictor >= 10, before: make([]byte, row), row: make([]byte, row+1), pixel: max(1, bits/8)}
 	c.Reader = &pieces{next: p.next}

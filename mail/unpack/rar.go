@@ -100,7 +100,8 @@ func (r *rar) emit() {
 // entry emits one file. It reports whether anything more may be emitted.
 func (r *rar) entry(i int) bool {
 	e := &r.entries[i]
-	if e.dir {
+	// The library would unpack a folder's packed data outside the budget, so such a folder counts as a file.
+	if e.dir && (e.stored || e.from == e.to) {
 		return true
 	}
 	if e.before || e.after {
@@ -148,6 +149,7 @@ func (r *rar) refusal(e *rarEntry) (rule string, class Class) {
 	case window > rarWindow:
 		return RuleDictionary, Unsupported
 	case e.before || r.lost || !r.five && e.version != 20 && e.version != 26 && e.version != 29,
+		!r.five && e.version != 29 && e.size < 0, // the library would read it as empty
 		e.version == 29 && r.walk.usesPPM(r.b[e.from:e.to], !e.solid):
 		return RuleUnsupported, Unsupported
 	}
@@ -199,7 +201,8 @@ func (r *rar) open(blocks ...[]byte) (*rardecode.Reader, error) {
 	for _, b := range blocks {
 		in = append(in, bytes.NewReader(b))
 	}
-	return rardecode.NewReader(io.MultiReader(in...), rardecode.MaxDictionarySize(rarWindow))
+	// In a solid archive, the library also unpacks what a file has beyond its declared size.
+	return rardecode.NewReader(timed{r.out.b, io.MultiReader(in...)}, rardecode.MaxDictionarySize(rarWindow))
 }
 
 // serviceBlock returns the block of a service, changed into that of a file,

@@ -69,7 +69,7 @@ func (f *sevenFolder) open(d *decoding) io.Reader {
 func (f *sevenFolder) decode(d *decoding, c *sevenCoder) (io.Reader, error) {
 	in := make([]*bufio.Reader, c.ins)
 	for i, input := range f.inputs[c.first : c.first+c.ins] {
-		var r io.Reader = timed{d.out.b, bytes.NewReader(input.data)}
+		var r io.Reader = bytes.NewReader(input.data)
 		if input.coder >= 0 {
 			var err error
 			if r, err = f.decode(d, &f.coders[input.coder]); err != nil {
@@ -79,7 +79,7 @@ func (f *sevenFolder) decode(d *decoding, c *sevenCoder) (io.Reader, error) {
 		if err := d.reserve(blockSize); err != nil {
 			return nil, err
 		}
-		in[i] = bufio.NewReaderSize(r, blockSize)
+		in[i] = bufio.NewReaderSize(d.counted(r), blockSize)
 	}
 	return sevenMethod(d, c.id, in, c.props, int64(min(c.size, 1<<62)))
 }
@@ -104,10 +104,7 @@ func sevenMethod(d *decoding, id string, in []*bufio.Reader, props []byte, size 
 	case id == "\x04\x02\x02":
 		return d.bzip2(in[0])
 	case id == "\x04\xF7\x11\x01":
-		if err := d.reserve(zstdWindow + zstdSize); err != nil {
-			return nil, err
-		}
-		return newZstd(in[0])
+		return d.zstd(in[0], zstdWindow)
 	case id == "\x21" && len(props) > 0:
 		dict, err := lzma.DecodeDictCap(props[0])
 		if err != nil {

@@ -3,6 +3,8 @@ package unpack
 import (
 	"bufio"
 	"io"
+	"math/bits"
+	"sync"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -18,37 +20,53 @@ const (
 
 // unZstd is the decompressor of all zstd frames (RFC 8878) up to the end of r.
 func unZstd(out *emitter, r *bufio.Reader, sum io.Writer) (n int64, err error) {
-	z, err := newZstd(nil)
 	for first := true; err == nil; first = false {
 		if _, err := r.Peek(1); err == io.EOF && !first {
 			break
 		}
 		var k int64
-		k, err = zstdFrame(out, z, r, sum)
+		k, err = unZstdFrame(out, r, sum)
 		n += k
 	}
 	return n, err
 }
 
-// unZstdFrame emits one frame and returns its decoded size. It reads nothing after the frame.
-func unZstdFrame(out *emitter, r *bufio.Reader, sum io.Writer) (int64, error) {
-	z, err := newZstd(nil)
-	if err != nil {
-		return 0, err
+// zstdDecoders keeps decoders with their windows, since clearing a new one takes up to 9 ms, however small
+// the content is. The index is the number of bits of the window's size, so none is much larger than was reserved.
+var zstdDecoders = make([]sync.Pool, bits.Len(zstdWindow)+1)
+
+// A zstdDecoder has bounded memory and no goroutines, so it need not be closed.
+type zstdDecoder struct {
+	*zstd.Decoder
+	pool *sync.Pool
+}
+
+func (z zstdDecoder) free() {
+	_ = z.Reset(nil)
+	z.pool.Put(z.Decoder)
+}
+
+// zstd returns a reader of frames whose windows have at most this size.
+func (d *decoding) zstd(r io.Reader, window uint64) (_ io.Reader, err error) {
+	if err = d.reserve(int64(window) + zstdSize); err != nil {
+		return nil, err
 	}
-	return zstdFrame(out, z, r, sum)
+	pool := &zstdDecoders[bits.Len64(window)]
+	z, ok := pool.Get().(*zstd.Decoder)
+	if !ok {
+		z, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
+			zstd.WithDecoderMaxWindow(zstdWindow), zstd.WithDecoderMaxMemory(zstdWindow))
+		if err != nil {
+			return nil, err
+		}
+	}
+	d.pooled = append(d.pooled, zstdDecoder{z, pool})
+	return z, z.Reset(r)
 }
 
-// newZstd returns a decoder with bounded memory and no goroutines, so it need
-// not be closed. Do not put it into a pool: it has channels, which cannot be
-// used outside the testing/synctest bubble that created them.
-func newZstd(r io.Reader) (*zstd.Decoder, error) {
-	return zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
-		zstd.WithDecoderMaxWindow(zstdWindow), zstd.WithDecoderMaxMemory(zstdWindow))
-}
-
-// zstdFrame skips skippable frames, emits the frame after them, and returns its decoded size.
-func zstdFrame(out *emitter, z *zstd.Decoder, r *bufio.Reader, sum io.Writer) (int64, error) {
+// unZstdFrame skips skippable frames, emits the frame after them, and returns its decoded size.
+// It reads nothing after the frame.
+func unZstdFrame(out *emitter, r *bufio.Reader, sum io.Writer) (int64, error) {
 	var h zstd.Header
 	for {
 		b, _ := r.Peek(zstd.HeaderMaxSize)
@@ -77,13 +95,11 @@ func zstdFrame(out *emitter, z *zstd.Decoder, r *bufio.Reader, sum io.Writer) (i
 		out.note(RuleDictionary, Unsupported, "")
 		return 0, errNoted
 	}
-	memory := int64(window) + zstdSize
-	if !out.reserve(memory) {
-		return 0, errStop
-	}
-	defer out.b.free(memory)
+	d := decoding{out: out}
+	defer d.close()
 	f := &zstdBlocks{r: r, left: h.HeaderSize, sum: h.HasCheckSum}
-	if err := z.Reset(f); err != nil {
+	z, err := d.zstd(f, window)
+	if err != nil {
 		return 0, err
 	}
 	n, err := out.copy(io.TeeReader(z, sum))
