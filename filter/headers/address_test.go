@@ -3,6 +3,8 @@ package headers
 import (
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 func TestWellFormed(t *testing.T) {
@@ -52,6 +54,7 @@ func FuzzAddress(f *testing.F) {
 		f.Add(list)
 	}
 	f.Fuzz(func(t *testing.T, list string) {
+		smtptest.LimitCPU(t)
 		m := firstOf([]byte(list))
 		m.wellFormed()
 		claimedDomain(m.Name)

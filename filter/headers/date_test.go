@@ -4,6 +4,8 @@ import (
 	"net/mail"
 	"testing"
 	"time"
+
+	"sluice/test/smtptest"
 )
 
 func TestDates(t *testing.T) {
@@ -52,6 +54,7 @@ func FuzzDate(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
+		smtptest.LimitCPU(t)
 		m, ok := parseDate([]byte(text))
 		want, err := mail.ParseDate(text)
 		// The library also knows the time zones of this machine, and offsets that no place has.

@@ -9,6 +9,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/filtertest"
 	"sluice/stream/mime"
+	"sluice/test/smtptest"
 )
 
 // clean is a message without any finding.
@@ -364,6 +365,7 @@ func FuzzFrom(f *testing.F) {
 		f.Add(value, value)
 	}
 	f.Fuzz(func(t *testing.T, from, other string) {
+		smtptest.LimitCPU(t)
 		s := module.Open(nil, nil, nil).(*scanner)
 		whole := &filter.Part{Kind: mime.Message}
 		for _, name := range []string{"Reply-To", "To", "Subject", "Date", "Message-ID", "Received", "X-Mailer"} {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"sluice/filter/internal/phrases"
+	"sluice/test/smtptest"
 )
 
 // checkCut fails if a cut changes what the readers of calendars and quotations find in ASCII text.
@@ -45,6 +46,7 @@ func TestCalendarAndQuoteCuts(t *testing.T) {
 func FuzzCalendarAndQuote(f *testing.F) {
 	f.Add("SUMMARY:dear\\nfri\r\n end\r\nFrom: Ann", uint(13))
 	f.Fuzz(func(t *testing.T, text string, at uint) {
+		smtptest.LimitCPU(t)
 		if asciiLen([]byte(text)) == len(text) {
 			checkCut(t, text, int(at%uint(len(text)+1)))
 		}

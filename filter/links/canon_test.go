@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 func TestCanon(t *testing.T) {
@@ -173,6 +175,7 @@ func FuzzURL(f *testing.F) {
 	}
 	plain := regexp.MustCompile(`^https?://[a-z][a-z0-9-]*(\.[a-z][a-z0-9-]*)*(:[1-9][0-9]{0,3})?(/[A-Za-z0-9_~%:@!$&'()*+,;=-]*)+(\?[A-Za-z0-9_~:@/?!$&'()*+,;=-]*)?$`)
 	f.Fuzz(func(t *testing.T, s string) {
+		smtptest.LimitCPU(t)
 		var k, again canon
 		ok := k.parse([]byte(s))
 		if ok {

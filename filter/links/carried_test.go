@@ -86,6 +86,7 @@ func checkCarried(t *testing.T, send func(looking, filtertest.Message)) {
 func FuzzCarried(f *testing.F) {
 	f.Add([]byte("MZ\x00"), []byte("[1, -2,3 ,\n4]"))
 	f.Fuzz(func(t *testing.T, octets, text []byte) {
+		smtptest.LimitCPU(t)
 		found := len(octets) == 0
 		for list := range octetLists(slices.Concat(text, []byte(" x ["), []byte(aList(octets, "%d", ", ")), []byte("] x "), text)) {
 			found = found || bytes.Equal(list, octets)

@@ -175,7 +175,11 @@ func FuzzHTML(f *testing.F) {
 		f.Add(s, uint16(5))
 	}
 	f.Add(`<script><!--<script></script><a title="--></script><a href="http:ample/">`, uint16(77))
+	f.Add(`<base href="http://bücher.test/a/"><style>.a,p>i{display:none;background:url(b)}</style><p class=a style="color:#fff">x</p>`+
+		`<a href="c?u=http%3A%2F%2Fd.test/">e.test</a><iframe src="data:text/html;base64,PGEgaHJlZj0vL2YudGVzdD4="></iframe>`+
+		`<form action=g><input type=password></form><script>location=atob("aHR0cDovL2gudGVzdA==")</script>`, uint16(9))
 	f.Fuzz(func(t *testing.T, s string, cut uint16) {
+		smtptest.LimitCPU(t)
 		if len(s) > 2*blockSize || !utf8.ValidString(s) {
 			return
 		}

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 // checkScript checks that the code which is kept is bounded, and has no more letters than the script.
@@ -28,5 +30,8 @@ func TestBrokenScripts(t *testing.T) {
 
 func FuzzDeparture(f *testing.F) {
 	f.Add([]byte(`/* a */ top["loc"+'ation'] = "\x68ttps://a.test/" // b`))
-	f.Fuzz(checkScript)
+	f.Fuzz(func(t *testing.T, script []byte) {
+		smtptest.LimitCPU(t)
+		checkScript(t, script)
+	})
 }

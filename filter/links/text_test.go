@@ -108,6 +108,7 @@ func FuzzText(f *testing.F) {
 	f.Add("see http://example.com/", uint16(7))
 	f.Add("hxxp://a[.]b(dot)c.com\u200b。com", uint16(3))
 	f.Fuzz(func(t *testing.T, s string, cut uint16) {
+		smtptest.LimitCPU(t)
 		if len(s) > 4*blockSize || !utf8.ValidString(s) {
 			return
 		}

@@ -13,6 +13,7 @@ import (
 	"sluice/filter/filtertest"
 	"sluice/filter/internal/css"
 	"sluice/filter/visible"
+	"sluice/test/smtptest"
 )
 
 func collectVisible(ch *filter.Channel, into *[]byte) {
@@ -136,7 +137,10 @@ func FuzzVisibleText(f *testing.F) {
 		f.Add(page)
 	}
 	f.Add(`<style>@keyframes a{to{opacity:1}}p:not(.b,[data-c]) i{opacity:0;animation:a 1s steps(2) both}</style><p><i>yes`)
-	f.Fuzz(func(t *testing.T, page string) { checkVisibleCuts(t, " "+strings.ToValidUTF8(page, "")) })
+	f.Fuzz(func(t *testing.T, page string) {
+		smtptest.LimitCPU(t)
+		checkVisibleCuts(t, " "+strings.ToValidUTF8(page, ""))
+	})
 }
 
 // Beyond a limit, shown text is still read, and memory does not grow.

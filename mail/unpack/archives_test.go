@@ -2,6 +2,7 @@ package unpack
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -10,6 +11,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"unicode/utf16"
+
+	"sluice/test/smtptest"
 )
 
 // sevenCopy is a directory's entry for the coder Copy, which does not compress.
@@ -117,12 +120,25 @@ func sevenBig(coder string) []byte {
 }
 
 func FuzzSevenZip(f *testing.F) {
-	f.Add(makeSeven(sevenCopy, "a.exe", "MZ payload", "b", "second")[sevenStart:])
-	f.Add([]byte{sevenHeader, sevenFiles, 1, sevenName, 5, 0, 'a', 0, 0, 0, 0, 0})
-	f.Fuzz(func(t *testing.T, data []byte) {
+	content := mixed(300)
+	lzma := lzmaed(f, content, -1)
+	for _, archive := range [][]byte{
+		makeSeven(sevenCopy, "a.exe", "MZ payload", "b", "second"),
+		makeSeven("\x01\x21\x03\x01\x01", "a", "delta"),
+		makeSeven("\x01\x04\x03\x03\x01\x03", "a", "\x90\xE8\x16\x00\x00\x00 of x86"),
+		makeSeven("\x01\x23\x03\x01\x01\x05"+string(lzma[:5]), "a", string(lzma[13:])),
+		makeSeven("\x01\x21\x21\x01\x00", "a", "\x01\x00\x04LZMA2\x00"),
+		makeSeven("\x01\x03\x04\x02\x02", "a", string(bzipped)),
+		makeSeven("\x01\x04\x04\xF7\x11\x01", "a", string(zstded(f, content))),
+		sevenDeflated(deflatedTwice(content), 2, 300),
+	} {
+		end := sevenStart + le64(archive, 12)
+		f.Add(archive[sevenStart:end], archive[end:])
+	}
+	f.Fuzz(func(t *testing.T, packed, dir []byte) {
+		smtptest.LimitCPU(t)
 		// Wrong checksums would end the reading early, so they are corrected.
-		n := len(data) / 2
-		s := tellAll(t, opener(TypeSevenZip), sevenWith(data[:n], data[n:]), 0)
+		s := tellAll(t, opener(TypeSevenZip), sevenWith(packed, dir), 0)
 		if s.has(RuleBroken + ":panic") {
 			t.Fatal("panic")
 		}
@@ -131,13 +147,14 @@ func FuzzSevenZip(f *testing.F) {
 
 // A rarFile is a file of a RAR archive that a test makes.
 type rarFile struct {
-	name   string
-	data   string
-	method int  // 0: stored
-	flags  int  // of RAR 4; of RAR 5: bit 0 encrypted
-	window int  // of RAR 5: the bits in the method
-	size   int  // unpacked, if it is not len(data)
-	old    bool // of RAR 4: packed as by RAR 2.0
+	name    string
+	data    string
+	content string // unpacked, if it is not data
+	method  int    // 0: stored
+	flags   int    // of RAR 4; of RAR 5: bit 0 encrypted
+	window  int    // of RAR 5: the bits in the method
+	size    int    // unpacked, if it is not len(data)
+	old     bool   // of RAR 4: packed as by RAR 2.0
 }
 
 func rar4Block(kind byte, flags int, body string) []byte {
@@ -159,7 +176,7 @@ func makeRAR4With(flags int, files ...rarFile) []byte {
 		b := binary.LittleEndian.AppendUint32(nil, uint32(len(f.data)))
 		b = binary.LittleEndian.AppendUint32(b, uint32(size))
 		b = append(b, 2)
-		b = binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE([]byte(f.data)))
+		b = binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE([]byte(cmp.Or(f.content, f.data))))
 		version := byte(29)
 		if f.old {
 			version = 20
@@ -196,7 +213,7 @@ func makeRAR5With(flags byte, files ...rarFile) []byte {
 		b = binary.AppendUvarint(b, 4)
 		b = binary.AppendUvarint(b, uint64(size))
 		b = append(b, 0)
-		b = binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE([]byte(f.data)))
+		b = binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE([]byte(cmp.Or(f.content, f.data))))
 		b = binary.AppendUvarint(b, uint64(f.method<<7|f.window<<10))
 		b = append(b, 0)
 		b = binary.AppendUvarint(b, uint64(len(f.name)))
@@ -316,8 +333,13 @@ func TestRARUnicode(t *testing.T) {
 func FuzzRar(f *testing.F) {
 	f.Add(makeRAR4(rarFile{name: "a", data: "b"}, rarFile{name: "c", data: rarBlocks("x"), method: 3}))
 	f.Add(makeRAR5(rarFile{name: "a", data: "b"}, rarFile{name: "c", data: "ddd", method: 3}))
+	f.Add(solidAround(rarFile{name: "m", flags: rarFolder}))
+	for _, archive := range packedRARs("MZ payload") {
+		f.Add(archive)
+	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if s := tellAll(t, opener(TypeRAR), data, 0); s.has(RuleBroken + ":panic") {
+		smtptest.LimitCPU(t)
+		if s := tellAll(t, opener(TypeRAR), withRARChecksums(data), 0); s.has(RuleBroken + ":panic") {
 			t.Fatal("panic")
 		}
 		var w rarWalk

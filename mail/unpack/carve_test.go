@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 func carver1(types ...Type) func(*Budget, Sink) Reader {
@@ -118,6 +120,7 @@ func FuzzCarve(f *testing.F) {
 	f.Add(append([]byte("MZ"), makeSeven(sevenCopy, "a", "b")...))
 	f.Add(append([]byte("MZ"), makeRAR5(rarFile{name: "a", data: "b"})...))
 	f.Fuzz(func(t *testing.T, data []byte) {
+		smtptest.LimitCPU(t)
 		if s := tellAll(t, carver1(TypePNG), data, 0); s.has(RuleBroken + ":panic") {
 			t.Fatal("panic")
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 // fold folds lines as RFC 5545 section 3.1 does, every n octets.
@@ -103,6 +105,7 @@ func FuzzContentLines(f *testing.F) {
 func FuzzLoose64(f *testing.F) {
 	f.Add([]byte("TVo=\r\nTV-_"), uint16(3))
 	f.Fuzz(func(t *testing.T, src []byte, cut uint16) {
+		smtptest.LimitCPU(t)
 		var whole, cuts loose64
 		got := whole.append(nil, src)
 		n := min(int(cut), len(src))

@@ -10,6 +10,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 // lockedAgile encrypts as [MS-OFFCRYPTO] section 2.3.4.10 ff. says.
@@ -123,6 +125,7 @@ func FuzzOfficeKey(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, info []byte) {
+		smtptest.LimitCPU(t)
 		if open := officeKey(info); open != nil {
 			open(make([]byte, 5000/16*16))
 		}

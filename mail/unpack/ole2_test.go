@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/richardlehane/mscfb"
+
+	"sluice/test/smtptest"
 )
 
 func openOLE2(b *Budget, s Sink) Reader { return Open(TypeOLE2, "", b, s) }
@@ -218,7 +220,12 @@ func FuzzOLE2(f *testing.F) {
 	f.Add(makeCFB(cfbFile{path: "WordDocument", data: bigStream(5000)}, cfbFile{path: "a/b", data: []byte("small")}))
 	f.Add(makeCFB(vbaFiles("", "Sub AutoOpen()\r\nEnd Sub\r\n")...))
 	f.Add(oddCFB(0x38))
+	f.Add(makeCFB(cfbFile{path: "PowerPoint Document", data: slideRecord(true, []byte("file"))},
+		cfbFile{path: "\x01Ole10Native", data: nativePackage("a", "b", []byte("c"))}))
+	f.Add(makeCFB(cfbFile{path: "__properties_version1.0", data: make([]byte, 64)},
+		cfbFile{path: "__attach_version1.0_#00000000/__substg1.0_37010102", data: []byte("MZ payload")}))
 	f.Fuzz(func(t *testing.T, data []byte) {
+		smtptest.LimitCPU(t)
 		s := tellAll(t, openOLE2, data, 0)
 		if s.has(RuleBroken + ":panic") {
 			t.Fatal("panic")
@@ -277,6 +284,7 @@ func FuzzOVBA(f *testing.F) {
 	f.Add([]byte{0x01, 0x03, 0xB0, 0x02, 0x61, 0x45, 0x00})
 	f.Add(compressVBA([]byte("Sub AutoOpen()\r\nShell x\r\nEnd Sub")))
 	f.Fuzz(func(t *testing.T, data []byte) {
+		smtptest.LimitCPU(t)
 		out, _ := decompressVBA(data, 1<<16)
 		if len(out) > 1<<16 {
 			t.Errorf("%d octets", len(out))

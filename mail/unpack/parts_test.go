@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"sluice/test/smtptest"
 )
 
 func opener(typ Type) func(*Budget, Sink) Reader {
@@ -150,6 +152,7 @@ func FuzzRTF(f *testing.F) {
 	f.Add([]byte(`{\rtf1{\object{\*\objdata ` + fmt.Sprintf("%x", ole1Object("Package", nativePackage("a", "b", []byte("c"))[4:])) + `}}}`))
 	f.Add([]byte(`{\rtf1{\field{\*\fldinst DDEAUTO \u68?\bin3 abc}}}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
+		smtptest.LimitCPU(t)
 		if s := tellAll(t, opener(TypeRTF), data, 0); s.has(RuleBroken + ":panic") {
 			t.Fatal("panic")
 		}
@@ -213,19 +216,21 @@ func TestShortcut(t *testing.T) {
 func FuzzLNK(f *testing.F) {
 	f.Add(makeLNK("a", "b://c"))
 	f.Fuzz(func(t *testing.T, data []byte) {
+		smtptest.LimitCPU(t)
 		if s := tellAll(t, opener(TypeLNK), data, 0); s.has(RuleBroken + ":panic") {
 			t.Fatal("panic")
 		}
 	})
 }
 
+func oneNoteObject(data string) string {
+	b := binary.LittleEndian.AppendUint64([]byte("\xE7\x16\xE3\xBD\x65\x26\x11\x45\xA4\xC4\x8D\x4D\x0B\x7A\x9E\xAC"), uint64(len(data)))
+	return string(append(b, make([]byte, 12)...)) + data
+}
+
 func TestOneNote(t *testing.T) {
-	object := func(data string) string {
-		b := binary.LittleEndian.AppendUint64([]byte("\xE7\x16\xE3\xBD\x65\x26\x11\x45\xA4\xC4\x8D\x4D\x0B\x7A\x9E\xAC"), uint64(len(data)))
-		return string(append(b, make([]byte, 12)...)) + data
-	}
 	data := []byte("\xE4\x52\x5C\x7B\x8C\xD8\xA7\x4D\xAE\xB1\x53\x78\xD0\x29\x96\xD3" + strings.Repeat("x", 2000) +
-		"\x01\x00" + wide("click me.hta") + "\x00\x00" + object("<hta>") + strings.Repeat("y", 99) + object("MZ second"))
+		"\x01\x00" + wide("click me.hta") + "\x00\x00" + oneNoteObject("<hta>") + strings.Repeat("y", 99) + oneNoteObject("MZ second"))
 	s := tellAll(t, opener(TypeOneNote), data, 0)
 	if len(s.members) != 2 || string(s.members[0].data) != "<hta>" || string(s.members[1].data) != "MZ second" {
 		t.Fatalf("%v", s)

@@ -6,9 +6,12 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/md5"
+	"encoding/ascii85"
 	"fmt"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 func openPDF(b *Budget, s Sink) Reader { return Open(TypePDF, "", b, s) }
@@ -307,11 +310,33 @@ func TestPDFOverlap(t *testing.T) {
 	}
 }
 
+func ascii85ed(s string) string {
+	b := make([]byte, ascii85.MaxEncodedLen(len(s)))
+	return string(b[:ascii85.Encode(b, []byte(s))]) + "~>"
+}
+
 func FuzzPDF(f *testing.F) {
 	f.Add(makePDF("", pdfRoot, "<< /S /JavaScript /JS (x) >>"))
 	f.Add(lockPDF("AES-128", ""))
 	f.Add(makePDF("", "<< /F (a) /EF << /F 2 0 R >> >>", pdfStreamOf("/Filter [/Fl /LZW /A85 /AHx /RL]", flated("some text"))))
+	f.Add(lockPDF("AES-256", ""))
+	const objects = "7 0 8 33 << /URI 8 0 R /JS [(x) 2 0 R] >> (http://example.com/)"
+	for filters, data := range map[string]string{
+		"[]":         objects,
+		"[/AHx /Fl]": fmt.Sprintf("%x>", flated(objects)),
+		"[/Fl /Fl]":  flated(flated(objects)),
+		"[/RL /LZW]": string(rune(len(lzwLiteral(objects))-1)) + lzwLiteral(objects),
+		"[/A85 /Fl]": ascii85ed(flated(objects)),
+		"/LZW /DecodeParms << /Predictor 12 /Columns 7 >>": lzwLiteral(pngUp(objects, 7)),
+	} {
+		file := makePDF("", pdfStreamOf("/Type /ObjStm /N 2 /First 9 /Filter "+filters, data), pdfStreamOf("", "y"))
+		if s := tellAll(f, openPDF, file, 0); len(s.links) != 1 {
+			f.Errorf("the seed with %s is not decoded:\n%s", filters, s)
+		}
+		f.Add(file)
+	}
 	f.Fuzz(func(t *testing.T, data []byte) {
+		smtptest.LimitCPU(t)
 		if s := tellAll(t, openPDF, data, 0); s.has(RuleBroken + ":panic") {
 			t.Fatal("panic")
 		}

@@ -35,10 +35,13 @@ func TestSlides(t *testing.T) {
 	}
 }
 
+const (
+	autoOpenXLSB = xlsbMark + "\x80\x01\x02xx" + "\x27\x21\x00\x00\x00\x00\x00\xFF\xFF\xFF\xFF\x0A\x00\x00\x00A\x00u\x00t\x00o\x00_\x00o\x00p\x00e\x00n\x00\x84\x01\x00"
+	autoOpenSYLK = "ID;P\r\nO;E\r\nNN;Nauto_open;ER1C1\r\nC;X1;K0;EEXEC(1)\r\nE\r\n"
+)
+
 func TestTables(t *testing.T) {
-	book := []byte(xlsbMark + "\x80\x01\x02xx" + "\x27\x21\x00\x00\x00\x00\x00\xFF\xFF\xFF\xFF\x0A\x00\x00\x00A\x00u\x00t\x00o\x00_\x00o\x00p\x00e\x00n\x00\x84\x01\x00")
-	table := []byte("ID;P\r\nO;E\r\nNN;Nauto_open;ER1C1\r\nC;X1;K0;EEXEC(1)\r\nE\r\n")
-	for typ, b := range map[Type][]byte{TypeXLSB: book, TypeSYLK: table} {
+	for typ, b := range map[Type][]byte{TypeXLSB: []byte(autoOpenXLSB), TypeSYLK: []byte(autoOpenSYLK)} {
 		if r := readCuts(t, typ, "", b); !r.has(RuleAutoRun) {
 			t.Errorf("%s:\n%s", typ, r)
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 // tarBlockOf returns a header and its content, padded. If change is not nil, it
@@ -78,6 +80,7 @@ func FuzzTarLoose(f *testing.F) {
 	f.Add(strings.Repeat("n", 300), bytes.Repeat([]byte("y"), 1000), uint16(600))
 	f.Add(strings.Repeat("n", NameSize)+".js", []byte("z"), uint16(510))
 	f.Fuzz(func(t *testing.T, name string, content []byte, flip uint16) {
+		smtptest.LimitCPU(t)
 		var b bytes.Buffer
 		w := tar.NewWriter(&b)
 		name = strings.Trim(strings.ToValidUTF8(strings.ReplaceAll(name, "\x00", ""), "_"), "\n")

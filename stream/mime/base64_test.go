@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 func TestBase64(t *testing.T) {
@@ -135,6 +137,7 @@ func FuzzBase64(f *testing.F) {
 		f.Add([]byte(s), uint16(3))
 	}
 	f.Fuzz(func(t *testing.T, in []byte, cut uint16) {
+		smtptest.LimitCPU(t)
 		d := newBase64()
 		got := decodeAll(d, in)
 		if want := slowBase64(in); !bytes.Equal(got, want) {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 const binHexComment = "(This file must be converted with BinHex 4.0)\n\n"
@@ -143,6 +145,7 @@ func FuzzBinHex(f *testing.F) {
 	f.Add([]byte("MZ"), []byte("fork"), []byte(":%'4*6@9r\n:\nbegin 644 x\n"), uint16(3))
 	f.Add(bytes.Repeat([]byte{binHexRun}, 9), []byte{}, []byte(binHexed("x", []byte("yyyyyyyy"), []byte("z"))), uint16(9))
 	f.Fuzz(func(t *testing.T, data, resources, text []byte, cut uint16) {
+		smtptest.LimitCPU(t)
 		n := min(int(cut), len(text))
 		text = append([]byte(binHexComment), text...)
 		e := &embedded{}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 // tlv returns an element whose length is written in as few octets as possible.
@@ -155,6 +157,7 @@ func FuzzDER(f *testing.F) {
 		f.Add(signed(m, oidEnveloped, tlv(4, []byte("text"))), uint16(7))
 	}
 	f.Fuzz(func(t *testing.T, in []byte, cut uint16) {
+		smtptest.LimitCPU(t)
 		d := &der{}
 		whole := decodeAll(d, in)
 		if len(whole) > len(in) {

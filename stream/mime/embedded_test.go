@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	stdbase64 "encoding/base64"
+
+	"sluice/test/smtptest"
 )
 
 // findFiles returns the files that an embedded finds in pieces of text, as one string.
@@ -141,6 +143,7 @@ func FuzzUU(f *testing.F) {
 	f.Add([]byte("MZ"), []byte("x\nbegin 644 g\n#35H\nbegin-base64 644 h\nTVo=\n"), uint16(3))
 	f.Add(bytes.Repeat([]byte("0123456789"), 20), []byte("=ybegin line=3 size=3 name=x\n"), uint16(9))
 	f.Fuzz(func(t *testing.T, plain, text []byte, cut uint16) {
+		smtptest.LimitCPU(t)
 		n := min(int(cut), len(text))
 		e := &embedded{}
 		whole := findFiles(e, text)
@@ -172,6 +175,7 @@ func FuzzUU(f *testing.F) {
 func FuzzYEnc(f *testing.F) {
 	f.Add([]byte("MZ.\x00\xd6\xe0\xe3"), []byte("=ybegin line=3 size=3 name=x\n=y=\n=ypart begin=1 end=2\nabc=yend"), uint16(3))
 	f.Fuzz(func(t *testing.T, plain, text []byte, cut uint16) {
+		smtptest.LimitCPU(t)
 		n := min(int(cut), len(text))
 		e := &embedded{}
 		text = append([]byte("=ybegin line=3 size=3 name=x\n"), text...)

@@ -20,6 +20,7 @@ var seeds = []string{
 	"Content-Type: multipart/mixed; boundary=a\n\n--a\nContent-Type: multipart/mixed; boundary=ab\n\n--ab\n\nx\n--ab--\n--a--\n",
 	"Content-Type: message/rfc822\nContent-Transfer-Encoding: base64\n\nWDogeQ0K-_==\nabcd\nContent-Type: message/rfc822\nContent-Transfer-Encoding: base64\n\n",
 	"\nContent-Type: multipart/mixed; boundary=a\n\n--a\nContent-Transfer-Encoding: base64\n\neA==eA=\n--a\n",
+	"Subject: =?utf-8?q?a?= =?utf-7?b?K0FHVS0=?=\nContent-Type: text/html; charset=shift_jis; name*0*=utf-8''%41; name*1=b\n\n<meta charset=gbk>\x81\x40\n",
 }
 
 // FuzzParser checks that there is no panic, that parts nest and are closed, and that the limits are
@@ -31,6 +32,7 @@ func FuzzParser(f *testing.F) {
 	}
 	p := new(Parser)
 	f.Fuzz(func(t *testing.T, message []byte) {
+		smtptest.LimitCPU(t)
 		s := read(p, message)
 		// Beyond the limit there is one leaf for the rest of each thing that is read.
 		if n := len(s.parts); n > DefaultParts+2*DefaultDepth {
@@ -56,6 +58,7 @@ func FuzzParserCuts(f *testing.F) {
 	}
 	p := new(Parser)
 	f.Fuzz(func(t *testing.T, message []byte, seed uint64) {
+		smtptest.LimitCPU(t)
 		random := rand.New(rand.NewPCG(seed, 0))
 		a := read(p, message, randomSizes(random, len(message))...)
 		b := read(p, message, randomSizes(random, len(message))...)
@@ -72,6 +75,7 @@ func FuzzSplitSimple(f *testing.F) {
 	f.Add([]byte("multipart/mixed;\r\n boundary=\"a b\" ; x=y;"))
 	f.Add([]byte("attachment; filename=a b"))
 	f.Fuzz(func(t *testing.T, value []byte) {
+		smtptest.LimitCPU(t)
 		head, list, ok := splitSimple(value)
 		if !ok {
 			return

@@ -4,6 +4,8 @@ import (
 	"net/mail"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 func TestMailboxes(t *testing.T) {
@@ -50,6 +52,7 @@ func FuzzMailbox(f *testing.F) {
 		f.Add(list)
 	}
 	f.Fuzz(func(t *testing.T, list string) {
+		smtptest.LimitCPU(t)
 		var ours []string
 		n := 0
 		for rest := []byte(list); len(rest) > 0; n++ {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"unicode"
+
+	"sluice/test/smtptest"
 )
 
 func TestParams(t *testing.T) {
@@ -127,6 +129,7 @@ func FuzzField2231(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, in string) {
+		smtptest.LimitCPU(t)
 		p := parseParams([]byte(in), DefaultParams)
 		for _, q := range p.list {
 			if len(q.values) == 0 {

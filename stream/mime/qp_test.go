@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 func TestQP(t *testing.T) {
@@ -62,6 +64,7 @@ func FuzzQP(f *testing.F) {
 	f.Add([]byte("a=\r\n \t\r\nb"), uint16(4))
 	onlyBlanks, escapeBlanks := regexp.MustCompile(`(?m)^[ \t]+\r?\n`), strings.NewReplacer(" ", "=20", "\t", "=09")
 	f.Fuzz(func(t *testing.T, in []byte, cut uint16) {
+		smtptest.LimitCPU(t)
 		got := decodeAll(newQP(), in)
 		n := min(int(cut), len(in))
 		if b := decodeAll(newQP(), in[:n], in[n:]); !bytes.Equal(b, got) {

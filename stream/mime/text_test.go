@@ -10,6 +10,8 @@ import (
 
 	"golang.org/x/text/encoding/japanese"
 	"golang.org/x/text/encoding/simplifiedchinese"
+
+	"sluice/test/smtptest"
 )
 
 func newText(charset string, html bool, emit func([]byte)) *Text {
@@ -142,6 +144,7 @@ func FuzzText(f *testing.F) {
 		f.Add("big5", []byte(s), uint16(1))
 	}
 	f.Fuzz(func(t *testing.T, label string, in []byte, cut uint16) {
+		smtptest.LimitCPU(t)
 		n := min(int(cut), len(in))
 		want, defects := readText(t, label, true, in)
 		got, again := readText(t, label, true, in[:n], in[n:])
@@ -201,6 +204,7 @@ func FuzzUTF7(f *testing.F) {
 		f.Add(s, uint16(2))
 	}
 	f.Fuzz(func(t *testing.T, in string, cut uint16) {
+		smtptest.LimitCPU(t)
 		whole := decodeUTF7(nil, []byte(in))
 		if !utf8.Valid(whole) {
 			t.Fatalf("%q: %q is no UTF-8", in, whole)

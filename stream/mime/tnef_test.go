@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"sluice/mail/unpack/lzfu"
+	"sluice/test/smtptest"
 )
 
 // A tnefContent is a file with its content.
@@ -220,6 +221,7 @@ func FuzzTNEF(f *testing.F) {
 		f.Add(c.in, uint16(20))
 	}
 	f.Fuzz(func(t *testing.T, in []byte, cut uint16) {
+		smtptest.LimitCPU(t)
 		n := min(int(cut), len(in))
 		files, defects := readTNEF(&tnef{limit: 1000}, in)
 		again, more := readTNEF(&tnef{limit: 1000}, in[:n], in[n:])

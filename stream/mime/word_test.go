@@ -74,6 +74,7 @@ func FuzzField2047(f *testing.F) {
 	}
 	std := stdmime.WordDecoder{}
 	f.Fuzz(func(t *testing.T, in string) {
+		smtptest.LimitCPU(t)
 		got, _ := decodeWords(nil, []byte(in))
 		if !utf8.Valid(got) {
 			t.Fatalf("%q: %q is no UTF-8", in, got)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"sluice/test/smtptest"
 )
 
 func object(dict, data string) string {
@@ -66,5 +68,8 @@ func FuzzExtract(f *testing.F) {
 	for _, file := range files {
 		f.Add([]byte(file))
 	}
-	f.Fuzz(checkFile)
+	f.Fuzz(func(t *testing.T, file []byte) {
+		smtptest.LimitCPU(t)
+		checkFile(t, file)
+	})
 }

@@ -75,6 +75,7 @@ func FuzzInflate(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, packed []byte) {
+		smtptest.LimitCPU(t)
 		against(t, "fuzz", packed, standard(packed))
 	})
 }

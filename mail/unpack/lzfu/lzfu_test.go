@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sluice/test/smtptest"
 )
 
 func expanded(v []byte) (text string, whole, intact bool) {
@@ -62,6 +64,7 @@ func TestLong(t *testing.T) {
 func FuzzExpand(f *testing.F) {
 	f.Add(packed([]byte{2, 'a', 0, 0}))
 	f.Fuzz(func(t *testing.T, in []byte) {
+		smtptest.LimitCPU(t)
 		if got, _, _ := expanded(in); len(got) > 9*len(in) {
 			t.Errorf("%d octets from %d", len(got), len(in))
 		}
