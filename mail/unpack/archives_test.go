@@ -343,8 +343,9 @@ func FuzzRar(f *testing.F) {
 			t.Fatal("panic")
 		}
 		var w rarWalk
-		w.usesPPM(data, true)
-		w.usesPPM(data, false)
+		out := &emitter{b: NewBudget(Limits{}, nil, ""), s: nowhere{}}
+		w.usesPPM(out, data, true)
+		w.usesPPM(out, data, false)
 	})
 }
 

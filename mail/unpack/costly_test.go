@@ -2,8 +2,10 @@ package unpack
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -229,5 +231,90 @@ func TestRARDecoderStopsWithTheBudget(t *testing.T) {
 	r.out.b.exhaust(RuleTime, Exhausted, "")
 	if _, err := r.open(); err == nil {
 		t.Error("the library has read its input")
+	}
+}
+
+// overlappingSlides returns records of PowerPoint that all end with the same empty blocks.
+func overlappingSlides() []byte {
+	b := emptyBlocks()[:100_000]
+	for range 50 {
+		b = append([]byte{slidesPacked, 0, 0x11, 0x10, 0xFF, 0xFF, 0xFF, 0, 0, 0, 0, 0, 0x78, 0x9C}, b...)
+		b = append([]byte{0, 14, 0, ^byte(14), 0xFF}, b...) // for the record before it, its header is a stored block
+	}
+	return b
+}
+
+// withCentralRows repeats the one entry in the directory of a zip.
+func withCentralRows(zip []byte, n int) []byte {
+	from, to := bytes.LastIndex(zip, []byte(sigCentral)), bytes.LastIndex(zip, []byte(sigEnd))
+	return slices.Concat(zip[:from], bytes.Repeat(zip[from:to], n), zip[to:])
+}
+
+func TestRepeatedWorkEndsAtALimit(t *testing.T) {
+	streams := func(n int, name string, data []byte) []byte {
+		var files []cfbFile
+		for i := range n {
+			files = append(files, cfbFile{path: fmt.Sprint(i, "/", name), data: data})
+		}
+		return makeCFB(files...)
+	}
+	zeros := append([]byte{1}, strings.Repeat("\x03\xB0\x02\x00\xFC\x0F", 100)...) // 100 chunks of 4 KiB
+	text := plist([]byte("\x5F\x11\x40\x00" + strings.Repeat("a", 1<<14)))
+	end := len(text) - 32
+	text = slices.Concat(text[:end], bytes.Repeat(text[end-2:end], 200), text[end:])
+	text[len(text)-17] = 200 // objects, which all have one offset
+	folders := disc("A", "B", "C")
+	for i := range 50 {
+		folders = slices.Insert(folders, 17*isoSector, folders[16*isoSector:17*isoSector]...)
+		binary.LittleEndian.PutUint32(folders[17*isoSector+156+2:], 100)
+		binary.LittleEndian.PutUint32(folders[17*isoSector+156+10:], uint32(100_000+i))
+	}
+	for name, c := range map[string]struct {
+		typ  Type
+		file []byte
+		rule string
+	}{
+		"tables of RAR":       {TypeRAR, makeRAR4(rarFile{name: "a", data: strings.Repeat(rarBlocks(""), 1500), method: 3}), RuleBomb},
+		"false marks of RAR":  {TypeRAR, bytes.Repeat([]byte(rar5Magic+"1234\x7F"), 11_000), RuleEntries},
+		"directories of VBA":  {TypeOLE2, streams(5, "VBA/dir", zeros), RuleBomb},
+		"encrypted packages":  {TypeOLE2, streams(800, "EncryptedPackage", nil), RuleBomb},
+		"records of slides":   {TypeOLE2, makeCFB(cfbFile{path: "PowerPoint Document", data: overlappingSlides()}), RuleBomb},
+		"texts of a plist":    {TypePlist, text, RuleBomb},
+		"folders of an image": {TypeISO, append(folders, make([]byte, 200_000)...), RuleBomb},
+	} {
+		// With this ratio, a file is a bomb as soon as more is counted than it has.
+		if r := read(t, c.typ, "", c.file, 0, Limits{RatioFrom: 1 << 20, Ratio: 1}); !r.has(c.rule) {
+			t.Errorf("%s:\n%.500s", name, r)
+		}
+	}
+}
+
+// An entry whose encryption may be pretended is unpacked for each of its rows in the directory.
+func TestCheckOfPretendedEncryptionCounts(t *testing.T) {
+	entry := zipEntry{name: "a", content: emptyBlocks()[:200_000]}
+	entry.local = func(b []byte) { put16(6, flagEncrypted)(b); put16(8, methodDeflate)(b) }
+	entry.central = func(b []byte) { put16(8, flagEncrypted)(b); put16(10, methodDeflate)(b) }
+	file := withCentralRows(zipFile{entries: []zipEntry{entry}}.bytes(), 20)
+	if r := read(t, TypeZip, "", file, 0, Limits{Output: 1 << 20}); !r.has(RuleOutput) {
+		t.Errorf("%s", r)
+	}
+}
+
+// The streams that are read before any is emitted may overlap too.
+func TestSurveyEndsWhereStreamsOverlap(t *testing.T) {
+	c := openCFB(makeCFB(cfbFile{path: "VBA/_VBA_PROJECT", data: bigStream(100_000)}), func(int64) bool { return true })
+	c.entries = append(c.entries, slices.Repeat(c.entries[2:3], 1000)...)
+	o := office{emitter: &emitter{b: NewBudget(Limits{}, nil, ""), s: nowhere{}}, c: c, modules: map[int][]vbaModule{}}
+	o.survey()
+	if c.claimed > shareFrom+100_000 || o.b.end.Rule != RuleBomb {
+		t.Errorf("%d octets were read: %v", c.claimed, o.b.end)
+	}
+}
+
+func TestRepeatedPropertiesOfSevenZip(t *testing.T) {
+	dir := []byte{sevenHeader, sevenFiles, 1, sevenName, 5, 0, 'a', 0, 0, 0}
+	dir = append(dir, bytes.Repeat([]byte{sevenEmptyFile, 0}, 1000)...)
+	if s := tellAll(t, opener(TypeSevenZip), sevenWith(nil, append(dir, sevenEnd, sevenEnd)), 0); !s.has(RuleUnread + ":directory") {
+		t.Errorf("%s", s)
 	}
 }

@@ -38,10 +38,10 @@ func (d *decoding) close() {
 // limits bound it. It returns false if the budget is exhausted.
 func (out *emitter) charge(n int) bool { return out.b.output(n, 0) || out.alive() }
 
-// counted returns a reader of what passes from one decoder to the next. Each can multiply the
-// data, while the last yields nothing. So the bytes are charged, as far as no content came of them.
-func (d *decoding) counted(r io.Reader) io.Reader {
-	return &countedReader{out: d.out, r: r, due: d.out.b.out}
+// counted returns a reader that charges the bytes of r, as far as no content has come of them. It is for the
+// input of a decoder, which may yield nothing, if another decoder multiplies that input or it is read many times.
+func (out *emitter) counted(r io.Reader) io.Reader {
+	return &countedReader{out: out, r: r, due: out.b.out}
 }
 
 type countedReader struct {

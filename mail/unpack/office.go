@@ -121,7 +121,7 @@ func (o *office) survey() {
 		if detail := officeClasses[n.clsid]; detail != "" {
 			o.note(RuleObject, Middle, detail)
 		}
-		if n.kind != cfbStream {
+		if n.kind != cfbStream || !o.mayRead() {
 			continue
 		}
 		switch strings.ToLower(n.name) {
@@ -132,6 +132,7 @@ func (o *office) survey() {
 			o.note(RuleMacro, Middle, "")
 			o.read(n, ovbaSource, func(b []byte) {
 				dir, _ := decompressVBA(b, ovbaSource)
+				o.charge(len(dir))
 				modules, whole := vbaModules(dir)
 				for _, m := range modules {
 					o.macros.own[strings.ToLower(m.stream)] = true
@@ -161,14 +162,19 @@ func (o *office) survey() {
 	}
 }
 
+// mayRead reports whether another stream may be read. If too many bytes were read again, it is a bomb.
+func (o *office) mayRead() bool {
+	if o.c.overlaps() {
+		o.b.exhaust(RuleBomb, Exhausted, "overlap")
+	}
+	return o.alive()
+}
+
 // stream emits one stream, and notes macros, links and encryption in it. It
 // returns false if nothing more may be emitted.
 func (o *office) stream(i int) bool {
 	n := &o.c.entries[i]
-	if o.c.overlaps() {
-		o.b.exhaust(RuleBomb, Exhausted, "overlap")
-	}
-	if n.kind != cfbStream || n.parent < 0 && n.size == 0 {
+	if !o.mayRead() || n.kind != cfbStream || n.parent < 0 && n.size == 0 {
 		return o.alive()
 	}
 	name := strings.ToLower(n.name)

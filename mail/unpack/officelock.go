@@ -34,6 +34,7 @@ const (
 // unlock emits the content of an encrypted package if Excel's default password
 // opens it. It returns false if the package stays locked.
 func (o *office) unlock(pack *cfbNode) bool {
+	o.charge(len(o.c.entries)) // each of them may be a package
 	for i := range o.c.entries {
 		n := &o.c.entries[i]
 		if n.kind != cfbStream || n.parent != pack.parent || !strings.EqualFold(n.name, "EncryptionInfo") {

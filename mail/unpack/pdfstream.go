@@ -118,7 +118,7 @@ func (c *pdfChain) filter(name string, parms pdfParms) error {
 	if !c.out.charge(pdfFilterCost) {
 		return errStop
 	}
-	c.Reader = c.counted(c.Reader)
+	c.Reader = c.out.counted(c.Reader)
 	switch name {
 	case "FlateDecode", "Fl":
 		r, err := c.inflate(c.Reader, true) // PDF readers ignore a wrong header or checksum

@@ -229,7 +229,7 @@ func pgpInflate(out *emitter, p *pgpPacket, depth int) {
 		return
 	}
 	if err == nil {
-		pgpPackets(out, bufio.NewReaderSize(d.counted(in), blockSize), depth+1)
+		pgpPackets(out, bufio.NewReaderSize(out.counted(in), blockSize), depth+1)
 	}
 }
 

@@ -73,6 +73,9 @@ func readRAR(out *emitter, data []byte) {
 			r.emit()
 			return
 		}
+		if !out.b.entry() { // the checksum of a false first block may cover 2 MiB
+			break
+		}
 	}
 	out.noArchive(data, rarMagic)
 }
@@ -150,7 +153,7 @@ func (r *rar) refusal(e *rarEntry) (rule string, class Class) {
 		return RuleDictionary, Unsupported
 	case e.before || r.lost || !r.five && e.version != 20 && e.version != 26 && e.version != 29,
 		!r.five && e.version != 29 && e.size < 0, // the library would read it as empty
-		e.version == 29 && r.walk.usesPPM(r.b[e.from:e.to], !e.solid):
+		e.version == 29 && r.walk.usesPPM(r.out, r.b[e.from:e.to], !e.solid):
 		return RuleUnsupported, Unsupported
 	}
 	if more := window + rarDecoder - r.memory; more > 0 {

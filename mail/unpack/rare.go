@@ -32,9 +32,10 @@ func (o rareOut) Listed(name []byte, size int64) bool {
 	return o.out.add(Member{Names: []string{toUTF8(name, latin1)}, Size: size, Encrypted: true})
 }
 
-func (o rareOut) Folder() bool    { return o.out.b.entry() || o.out.alive() }
-func (o rareOut) Link(url []byte) { o.out.address(url) }
-func (o rareOut) Alive() bool     { return o.out.b.inTime() || o.out.alive() }
+func (o rareOut) Folder() bool      { return o.out.b.entry() || o.out.alive() }
+func (o rareOut) Link(url []byte)   { o.out.address(url) }
+func (o rareOut) Charge(n int) bool { return o.out.charge(n) }
+func (o rareOut) Alive() bool       { return o.out.b.inTime() || o.out.alive() }
 
 func (o rareOut) Fault(f rare.Fault, detail string) {
 	switch f {

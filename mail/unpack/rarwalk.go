@@ -13,6 +13,9 @@ const (
 	rarLength = 28
 )
 
+// rarTablesCost is charged for the tables of a block: 1 KiB. Some 20 bytes can ask for new ones.
+const rarTablesCost = 1 << 10
+
 // A rarWalk keeps its tables from one solid file to the next.
 type rarWalk struct {
 	lengths [rarMain + rarOffset + rarLow + rarLength]byte
@@ -30,7 +33,8 @@ type rarWalk struct {
 
 // usesPPM reports whether packed data has a PPMd block. Blocks after damaged data do
 // not count, since no decoder reaches them. Fresh is set for a file that is not solid.
-func (w *rarWalk) usesPPM(b []byte, fresh bool) bool {
+// It also returns true if the budget is exhausted.
+func (w *rarWalk) usesPPM(out *emitter, b []byte, fresh bool) bool {
 	w.b, w.at, w.bits, w.have = b, 0, 0, 0
 	if fresh {
 		clear(w.lengths[:])
@@ -42,7 +46,7 @@ func (w *rarWalk) usesPPM(b []byte, fresh bool) bool {
 			if w.ended() {
 				return false
 			}
-			if w.take(1) == 1 {
+			if w.take(1) == 1 || !out.charge(rarTablesCost) {
 				return true
 			}
 			if !w.tables() {

@@ -40,6 +40,7 @@ type sevenFile struct {
 type sevenReader struct {
 	cursor
 	most int // the most files and folders to read
+	ids  int // read so far
 }
 
 func (r *sevenReader) byte() byte {
@@ -47,6 +48,19 @@ func (r *sevenReader) byte() byte {
 		return b[0]
 	}
 	return 0
+}
+
+// sevenIDs bounds the identifiers in a directory: 200. Archivers write each kind once, some 30 in
+// all. Two bytes can ask for a pass over all files.
+const sevenIDs = 200
+
+// id reads the identifier of the next property.
+func (r *sevenReader) id() byte {
+	r.ids++
+	if r.ids > sevenIDs {
+		r.fail()
+	}
+	return r.byte()
 }
 
 // number reads a number. The number of leading 1 bits in its first byte is the
@@ -104,7 +118,7 @@ func (r *sevenReader) directory(body []byte) (folders []*sevenFolder, files []se
 	if r.byte() != sevenHeader {
 		r.fail()
 	}
-	for id := r.byte(); id != sevenEnd; id = r.byte() {
+	for id := r.id(); id != sevenEnd; id = r.id() {
 		switch id {
 		case sevenProperties:
 			for r.byte() != sevenEnd {
@@ -128,7 +142,7 @@ func (r *sevenReader) directory(body []byte) (folders []*sevenFolder, files []se
 func (r *sevenReader) streams(body []byte) (folders []*sevenFolder) {
 	var from uint64
 	var sizes []uint64
-	for id := r.byte(); id != sevenEnd; id = r.byte() {
+	for id := r.id(); id != sevenEnd; id = r.id() {
 		switch id {
 		case sevenPack:
 			from = r.number()
@@ -151,7 +165,7 @@ func (r *sevenReader) streams(body []byte) (folders []*sevenFolder) {
 // packed reads the sizes of the packed streams.
 func (r *sevenReader) packed() (sizes []uint64) {
 	n := r.count()
-	for id := r.byte(); id != sevenEnd; id = r.byte() {
+	for id := r.id(); id != sevenEnd; id = r.id() {
 		switch id {
 		case sevenSize:
 			for i := 0; i < n && !r.bad; i++ {
@@ -194,7 +208,7 @@ func (r *sevenReader) folders() []*sevenFolder {
 		list = append(list, r.folder())
 	}
 	sized := false
-	for id := r.byte(); id != sevenEnd; id = r.byte() {
+	for id := r.id(); id != sevenEnd; id = r.id() {
 		switch id {
 		case sevenUnpackSize:
 			sized = true
@@ -308,7 +322,7 @@ func (r *sevenReader) subStreams(folders []*sevenFolder) {
 	if id == sevenSize {
 		id = r.byte()
 	}
-	for ; id != sevenEnd; id = r.byte() {
+	for ; id != sevenEnd; id = r.id() {
 		if id != sevenCRC {
 			r.fail()
 			return
@@ -328,7 +342,7 @@ func (r *sevenReader) files() []sevenFile {
 	for i := range list {
 		list[i].stream = true
 	}
-	for id := r.byte(); id != sevenEnd; id = r.byte() {
+	for id := r.id(); id != sevenEnd; id = r.id() {
 		p := sevenReader{cursor: cursor{b: r.take(r.number())}}
 		switch id {
 		case sevenEmptyStream:

@@ -79,7 +79,7 @@ func (f *sevenFolder) decode(d *decoding, c *sevenCoder) (io.Reader, error) {
 		if err := d.reserve(blockSize); err != nil {
 			return nil, err
 		}
-		in[i] = bufio.NewReaderSize(d.counted(r), blockSize)
+		in[i] = bufio.NewReaderSize(d.out.counted(r), blockSize)
 	}
 	return sevenMethod(d, c.id, in, c.props, int64(min(c.size, 1<<62)))
 }

@@ -52,7 +52,7 @@ func readSeven(out *emitter, a []byte) {
 		if len(dir) == 0 || dir[0] != sevenPacked {
 			break
 		}
-		r := sevenReader{cursor{b: dir[1:]}, 1}
+		r := sevenReader{cursor: cursor{b: dir[1:]}, most: 1}
 		folders := r.streams(body)
 		if len(folders) != 1 {
 			out.unread("directory")
@@ -76,7 +76,7 @@ func readSeven(out *emitter, a []byte) {
 	// The parsed directory is at most 16 times larger.
 	if n := 16 * int64(len(dir)); out.reserve(n) {
 		memory += n
-		r := sevenReader{cursor{b: dir}, out.b.Limits.Entries}
+		r := sevenReader{cursor: cursor{b: dir}, most: out.b.Limits.Entries}
 		folders, files := r.directory(body)
 		if r.bad {
 			out.unread("directory")

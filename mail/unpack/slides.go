@@ -37,7 +37,7 @@ func (o *office) slides(b []byte) {
 func (o *office) packedObject(b []byte) {
 	d := decoding{out: o.emitter}
 	defer d.close()
-	in, err := d.inflate(timed{o.b, bytes.NewReader(b)}, true)
+	in, err := d.inflate(o.counted(bytes.NewReader(b)), true)
 	if err == nil && o.open(Member{Size: -1}) {
 		_, err := o.copy(in)
 		o.fault(err, "object")

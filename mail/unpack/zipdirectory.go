@@ -368,7 +368,7 @@ func (z *zipReader) directoryAt(off int64, bases []int64) {
 func (z *zipReader) section(off, n int64, read func(r *bufio.Reader)) {
 	f := feeds.Get().(*feed)
 	defer feeds.Put(f)
-	f.r.Reset(timed{z.out.b, io.NewSectionReader(z.out.kept, off, n)})
+	f.r.Reset(z.out.counted(io.NewSectionReader(z.out.kept, off, n)))
 	defer f.r.Reset(nil)
 	read(f.r)
 }

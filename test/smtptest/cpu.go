@@ -12,15 +12,16 @@ import (
 const (
 	// fuzzCPU is the processor time that one input may take while the fuzzer searches: 1 s.
 	fuzzCPU = time.Second
-	// storedCPU is the same for a stored input in an ordinary run, where it only ends a test that hangs: 1 minute.
-	storedCPU = time.Minute
+	// testCPU is the same in an ordinary run, where it only ends a test that hangs: 1 minute.
+	testCPU = time.Minute
 )
 
 // LimitCPU fails an input of a fuzz target that takes too much processor time. Call it first in the
 // function for f.Fuzz. If the input never returns, it ends the process, and the fuzzer then saves the input.
-// A busy machine does not matter, since waiting for a processor does not count.
+// A busy machine does not matter, since waiting for a processor does not count. It also serves a test of
+// an input that takes a moment in linear time, and many minutes in quadratic time.
 func LimitCPU(t testing.TB) {
-	limit := storedCPU
+	limit := testCPU
 	if flag.Lookup("test.fuzzworker").Value.String() == "true" && !Race {
 		limit = fuzzCPU
 	}

@@ -66,6 +66,7 @@ func (z *isoReader) folder(e isoExtent, path string, depth int) {
 	if len(b) < int(e.size) {
 		z.out.Fault(Damaged, "names")
 	}
+	z.out.Charge(len(b))
 	for len(b) > 0 && z.out.Alive() {
 		n := int(b[0])
 		if n == 0 { // records do not cross sectors

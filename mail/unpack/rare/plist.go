@@ -92,6 +92,7 @@ func plistObject(out Out, b []byte, at uint64) {
 		}
 		return
 	}
+	out.Charge(len(b))
 	if kind == plistUTF16 && n <= plistLink {
 		b = fromUTF16(b)
 	}

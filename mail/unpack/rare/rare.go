@@ -27,6 +27,8 @@ type Out interface {
 	Fault(f Fault, detail string)
 	// Alive reports whether the reader may go on. Each loop that emits nothing must call it.
 	Alive() bool
+	// Charge counts n bytes that are read without being emitted, where the container chooses how often that happens.
+	Charge(n int) bool
 }
 
 // A Fault is a reason why some content was not read.
