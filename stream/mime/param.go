@@ -159,6 +159,10 @@ type paramScanner struct {
 	limit    int
 	note     func(Class, string)
 
+	// These keep the time linear, since any number of quotes may stand before an "=" or the end.
+	open   bool // a quote does not close, so no later one does
+	equals int  // octets from the "=" on that plainRest has found last; 0: none
+
 	met   bool // there was a comment
 	token strings.Builder
 	raw   []rawParam
@@ -280,7 +284,12 @@ func (s *paramScanner) until(n int, stops string) []byte {
 func (s *paramScanner) value() [][]byte {
 	s.blanks()
 	if len(s.b) > 0 && s.b[0] == '"' {
-		return s.quoted()
+		in := s.b[1:]
+		forms := s.quoted()
+		if s.open && len(s.b) > 0 { // some programs read on to the end of the field
+			forms = append(forms, unescapings(in)...)
+		}
+		return forms
 	}
 	stops := ";" + paramBlanks
 	if s.comments {
@@ -300,9 +309,13 @@ func (s *paramScanner) value() [][]byte {
 
 // plainRest reads the text up to the next semicolon, or nothing if there is a "=" before it.
 func (s *paramScanner) plainRest() []byte {
+	if s.equals > 0 && len(s.b) >= s.equals {
+		return nil
+	}
 	before := s.b
 	rest := s.until(0, ";=")
 	if len(s.b) > 0 && s.b[0] == '=' {
+		s.equals = len(s.b)
 		s.b = before
 		return nil
 	}
@@ -313,16 +326,15 @@ func (s *paramScanner) plainRest() []byte {
 // semicolon. It returns each way to read the two.
 func (s *paramScanner) quoted() [][]byte {
 	in := s.b[1:]
-	end := quoteEnd(in)
+	end := -1
+	if !s.open {
+		end = quoteEnd(in)
+	}
 	if end < 0 {
-		// The quote does not close. Some programs read up to the next semicolon, others to the end
-		// of the field.
+		s.open = true
 		s.note(Middle, "no end")
 		s.b = in
-		if some := s.until(0, ";"); len(some) < len(in) {
-			return append(unescapings(some), unescapings(in)...)
-		}
-		return unescapings(in)
+		return unescapings(s.until(0, ";"))
 	}
 	forms := unescapings(in[:end])
 	// Programs that do not know escapes end the string at the first quote.

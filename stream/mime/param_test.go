@@ -115,6 +115,19 @@ func TestParamsHostile(t *testing.T) {
 	}
 }
 
+// Each quote leads to a search that only ends near the end of the field.
+func TestManyQuotesTakeLinearTime(t *testing.T) {
+	smtptest.LimitCPU(t)
+	for field, want := range map[string]string{
+		"a/b; " + strings.Repeat(`""`, 500_000) + "=; name=x": "x",
+		"a/b; " + strings.Repeat(`";\`, 500_000) + "; name=y": "y",
+	} {
+		if got := parseParams([]byte(field), DefaultParams).get("name"); !slices.Contains(got, want) {
+			t.Errorf("%.20s: %.20q", field, got)
+		}
+	}
+}
+
 var (
 	extendedValue = regexp.MustCompile(`\*(0+\*)?[^=;]*=`)
 	charsetValue  = regexp.MustCompile(`\*(0+\*)?[^=;]*=[ \t]*"?(?i:utf-8|us-ascii)'[^';]*'`)
