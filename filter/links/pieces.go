@@ -49,13 +49,17 @@ func (p *page) pieces(b []byte) {
 	}
 	s := &p.s.series
 	s.reset()
+	var open [256]int // by the quote: up to where none of its kind can begin a string
 	for at, end := 0, 0; ; at = end {
 		i := bytes.IndexAny(b[at:], "\"'`")
 		if i < 0 {
 			break
 		}
 		begin := at + i + 1
-		ended := closingQuote(b, begin)
+		quote, ended := b[begin-1], -1
+		if begin > open[quote] {
+			ended = closingQuote(b, begin, &open[quote])
+		}
 		if ended < 0 {
 			end = max(end, begin) // an apostrophe
 			continue
@@ -70,9 +74,10 @@ func (p *page) pieces(b []byte) {
 func (s *series) reset() { *s = series{code: s.code[:0]} }
 
 // closingQuote returns the index of the quote that closes the string whose text begins at b[i], or
-// -1 if there is none. Only a string in backquotes may span lines.
-func closingQuote(b []byte, i int) int {
+// -1 if there is none. Only a string in backquotes may span lines. *read is how far it has looked.
+func closingQuote(b []byte, i int, read *int) int {
 	for quote := b[i-1]; i < len(b); i++ {
+		*read = i
 		switch c := b[i]; {
 		case c == quote:
 			return i

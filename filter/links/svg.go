@@ -87,13 +87,17 @@ func (p *page) active(detail string) {
 // codedAddresses handles the addresses that a script has in base64.
 func (p *page) codedAddresses(b []byte) {
 	const http = "aHR0c"
+	if !bytes.Contains(b, []byte(http)) {
+		return
+	}
+	script := string(b)
 	for at := 0; ; {
-		i := bytes.Index(b[at:], []byte(http))
+		i := strings.Index(script[at:], http)
 		if i < 0 {
 			return
 		}
 		at += i
-		code := string(b[at:min(at+urlSize, len(b))])
+		code := script[at:min(at+urlSize, len(script))]
 		code = code[:escaping.CodeLen(code)]
 		if url := redirect.Decoded(code); url != "" {
 			p.s.take(p.place(nil), []byte(url), 0)
