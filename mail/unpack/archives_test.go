@@ -333,6 +333,7 @@ func TestRARUnicode(t *testing.T) {
 func FuzzRar(f *testing.F) {
 	f.Add(makeRAR4(rarFile{name: "a", data: "b"}, rarFile{name: "c", data: rarBlocks("x"), method: 3}))
 	f.Add(makeRAR5(rarFile{name: "a", data: "b"}, rarFile{name: "c", data: "ddd", method: 3}))
+	f.Add(makeRAR4(rarFiltered(likeDelta(), 2)))
 	f.Add(solidAround(rarFile{name: "m", flags: rarFolder}))
 	for _, archive := range packedRARs("MZ payload") {
 		f.Add(archive)
@@ -344,8 +345,8 @@ func FuzzRar(f *testing.F) {
 		}
 		var w rarWalk
 		out := &emitter{b: NewBudget(Limits{}, nil, ""), s: nowhere{}}
-		w.usesPPM(out, data, true)
-		w.usesPPM(out, data, false)
+		w.isRefused(out, data, true)
+		w.isRefused(out, data, false)
 	})
 }
 

@@ -31,7 +31,7 @@
 //	zip         zip (local headers), zipheader, zipscan (data of unknown size),
 //	            zipdirectory (compares the directory with the local headers)
 //	7z          sevenzip, sevendir (the directory), sevenfolder (the decoders)
-//	RAR         rar, rarblocks, rarwalk (finds data that needs too much memory)
+//	RAR         rar, rarblocks, rarwalk (finds data that needs too much memory or time)
 //	archives    tar
 //	Office      ole2 (the compound file), office (its streams), ovba, vba, outlook,
 //	            slides, officelock, oleobject; ooxml, xlsb, wordfield, activemime;

@@ -153,7 +153,7 @@ func (r *rar) refusal(e *rarEntry) (rule string, class Class) {
 		return RuleDictionary, Unsupported
 	case e.before || r.lost || !r.five && e.version != 20 && e.version != 26 && e.version != 29,
 		!r.five && e.version != 29 && e.size < 0, // the library would read it as empty
-		e.version == 29 && r.walk.usesPPM(r.out, r.b[e.from:e.to], !e.solid):
+		e.version == 29 && r.walk.isRefused(r.out, r.b[e.from:e.to], !e.solid):
 		return RuleUnsupported, Unsupported
 	}
 	if more := window + rarDecoder - r.memory; more > 0 {

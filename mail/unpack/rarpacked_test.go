@@ -121,3 +121,70 @@ func TestPackedRARWithChangedHeaders(t *testing.T) {
 		}
 	}
 }
+
+// rarFiltered returns a file of RAR 3 with one octet, to which a filter with this program is applied so many times.
+func rarFiltered(program []byte, times int) rarFile {
+	var w rarWriter
+	w.put(0, 2)
+	w.literals(20, rarMain, rarOffset+rarLow+rarLength, "")
+	for i := range times {
+		var f rarWriter
+		f.put(1, 2+4) // the first filter
+		f.put(0, 2+4) // its offset
+		f.put(3, 2)   // its length, in the longest form
+		f.put(1, 32)
+		f.put(1, 7) // one register, which has the number of channels
+		f.put(1, 2+4)
+		if i == 0 {
+			f.put(1<<8|len(program), 2+8)
+			for _, c := range program {
+				f.put(int(c), 8)
+			}
+		}
+		w.put(257, 9)
+		w.put(0xB7, 8) // with a number, a length and registers
+		w.put(len(f.b), 16)
+		for _, c := range f.b {
+			w.put(int(c), 8)
+		}
+	}
+	w.put('x', 9)
+	w.put(256, 9)
+	w.put(1, 2)
+	return rarFile{name: "a", data: string(w.b), content: "x", size: 1, method: 3}
+}
+
+// rarProgram returns a program of 29 octets that jumps to its own beginning. The first octet is a checksum.
+func rarProgram() []byte { return append([]byte{0x40, 0x40}, make([]byte, 27)...) }
+
+// likeDelta returns a program with the length and the CRC-32 by which decoders know the filter Delta.
+func likeDelta() []byte {
+	for program := make([]byte, 29); ; program[1]++ {
+		// Four octets at the end can give any CRC-32: run it backwards over them.
+		v := ^uint32(0x0E06077D)
+		for range 32 {
+			v = v<<1 ^ v>>31*(crc32.IEEE<<1&(1<<32-1)|1)
+		}
+		binary.LittleEndian.PutUint32(program[25:], v^^crc32.ChecksumIEEE(program[:25]))
+		sum := byte(0)
+		for _, c := range program {
+			sum ^= c
+		}
+		if sum == 0 {
+			return program
+		}
+		if program[1] == 0xFF {
+			program[2]++
+		}
+	}
+}
+
+func TestProgramsInRAR(t *testing.T) {
+	if s := tellAll(t, opener(TypeRAR), makeRAR4(rarFiltered(rarProgram(), 3)), 0); !s.has(RuleUnsupported) {
+		t.Errorf("a program that does not end:\n%s", s)
+	}
+	file := rarFiltered(likeDelta(), 2) // for one octet, the second time undoes the first
+	if s := tellAll(t, opener(TypeRAR), makeRAR4(file, file), 0); len(s.notes) > 0 || string(s.members[1].data) != "x" {
+		t.Errorf("a standard filter:\n%s", s)
+	}
+}

@@ -1,9 +1,15 @@
 package unpack
 
+import (
+	"hash/crc32"
+	"math/bits"
+)
+
 // RAR 3 data consists of blocks, packed by LZSS with Huffman codes or by PPMd,
 // and the method may change with each block. PPMd needs as much memory as the
 // data says, up to 256 MiB, so it is refused. To find it, a rarWalk reads the
-// codes without unpacking anything.
+// codes without unpacking anything. It also finds filters with a program of their own. Thousands
+// of those can each run for 25 million steps, in one call of the library.
 
 // Sizes of the four code tables of a block.
 const (
@@ -25,20 +31,25 @@ type rarWalk struct {
 	length  rarCode
 	inside  bool // the next file begins inside a block
 
+	filters int  // programs so far
+	last    int  // the one used last
+	foreign bool // one is not among rarFilters
+
 	b    []byte
 	at   int // bytes taken
 	bits uint64
 	have int
 }
 
-// usesPPM reports whether packed data has a PPMd block. Blocks after damaged data do
-// not count, since no decoder reaches them. Fresh is set for a file that is not solid.
-// It also returns true if the budget is exhausted.
-func (w *rarWalk) usesPPM(out *emitter, b []byte, fresh bool) bool {
+// isRefused reports whether packed data has a PPMd block or a foreign program, or the budget is exhausted.
+// Blocks after damaged data do not count, since no decoder reaches them. Fresh is set for a file that is not solid.
+func (w *rarWalk) isRefused(out *emitter, b []byte, fresh bool) bool {
 	w.b, w.at, w.bits, w.have = b, 0, 0, 0
+	w.foreign = false
 	if fresh {
 		clear(w.lengths[:])
 		w.inside = false
+		w.filters, w.last = 0, 0
 	}
 	for {
 		if !w.inside {
@@ -55,7 +66,7 @@ func (w *rarWalk) usesPPM(out *emitter, b []byte, fresh bool) bool {
 			w.inside = true
 		}
 		if file, ok := w.symbols(); !ok || file {
-			return false
+			return w.foreign
 		}
 	}
 }
@@ -77,15 +88,9 @@ func (w *rarWalk) symbols() (file, ok bool) {
 			w.inside = w.take(1) == 0
 			return true, true
 		case s == 257:
-			n := w.take(8)&7 + 1
-			switch n {
-			case 7:
-				n = w.take(8) + 7
-			case 8:
-				n = w.take(16)
-			}
-			for ; n > 0 && !w.ended(); n-- {
-				w.take(8)
+			if !w.filter() {
+				w.foreign = true
+				return false, false
 			}
 		case s >= 271:
 			w.take(int(rarLengthBits[s-271]))
@@ -115,6 +120,68 @@ func (w *rarWalk) symbols() (file, ok bool) {
 		}
 	}
 	return false, false
+}
+
+// rarFilters has the CRC-32 of the six programs that RAR writes, by their lengths.
+var rarFilters = map[int]uint32{53: 0xAD576887, 57: 0x3CD7E57E, 120: 0x3769893F, 29: 0x0E06077D, 149: 0x1C2C5DC8, 216: 0xBC85E701}
+
+// filter reads the record of a filter. It returns false if that brings a foreign program.
+func (w *rarWalk) filter() bool {
+	flags := w.take(8)
+	n := flags&7 + 1
+	switch n {
+	case 7:
+		n = w.take(8) + 7
+	case 8:
+		n = w.take(16)
+	}
+	record := rarWalk{b: w.octets(n)}
+	if flags&0x80 != 0 {
+		w.last = record.number() - 1
+		if w.last < 0 { // all programs are forgotten
+			w.filters, w.last = 0, 0
+		}
+	}
+	if w.last != w.filters {
+		return true
+	}
+	w.filters++
+	record.number() // where it applies
+	if flags&0x20 != 0 {
+		record.number() // to how many bytes
+	}
+	if flags&0x10 != 0 {
+		for range bits.OnesCount(uint(record.take(7))) {
+			record.number() // of a register
+		}
+	}
+	program := record.octets(min(record.number(), n))
+	sum, ok := rarFilters[len(program)]
+	return ok && sum == crc32.ChecksumIEEE(program)
+}
+
+// octets returns the next n bytes, or fewer at the end.
+func (w *rarWalk) octets(n int) (b []byte) {
+	for len(b) < n && !w.ended() {
+		b = append(b, byte(w.take(8)))
+	}
+	return b
+}
+
+// number reads a number in the record of a filter. Two bits give its size.
+func (w *rarWalk) number() int {
+	switch w.take(2) {
+	case 0:
+		return w.take(4)
+	case 1:
+		if high := w.take(4); high != 0 {
+			return high<<4 | w.take(4)
+		}
+		return 0xFFFFFF00 | w.take(8)
+	case 2:
+		return w.take(16)
+	}
+	return w.take(16)<<16 | w.take(16)
 }
 
 // Extra bits of lengths, offsets and short offsets.
