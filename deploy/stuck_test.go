@@ -25,7 +25,9 @@ func TestStuckScanIsReplaced(t *testing.T) {
 			echo 'content: {unpack: {time: 6s}}' >> /etc/sluice/sluice.yaml
 			systemctl restart sluice`)
 		const unused = "\nsluice_unpack_memory_bytes_in_use 0\n"
-		getMetrics := func() string { return w.run("curl -sf http://127.0.0.1:8025/metrics") }
+		get := func(path string) string {
+			return w.run(`exec 3<>/dev/tcp/127.0.0.1/8025; printf 'GET ` + path + ` HTTP/1.0\r\n\r\n' >&3; cat <&3`)
+		}
 		sendEndless := func() {
 			_, reply := w.send(w.addressZip("endless.txt"))
 			w.want(reply, "451 4.7.1 Could not be checked")
@@ -35,10 +37,11 @@ func TestStuckScanIsReplaced(t *testing.T) {
 		w.run("cp /etc/sluice/sluice.yaml good.yaml; echo 'faulty: true' >> /etc/sluice/sluice.yaml")
 		sendEndless()
 		w.awaitLog("hand-over failed", 1)
-		w.run("cat good.yaml > /etc/sluice/sluice.yaml; curl -sf http://127.0.0.1:8025/livez")
+		w.run("cat good.yaml > /etc/sluice/sluice.yaml")
+		w.want(get("/livez"), "200 OK")
 		w.want(w.run("sluice status --json || true"), `"scan_stuck"`, `"critical"`)
 		w.want(w.run("journalctl -t sluice -o cat"), "reading a message does not end", "limit.time")
-		if strings.Contains(getMetrics(), unused) {
+		if strings.Contains(get("/metrics"), unused) {
 			t.Error("the stuck message holds no memory")
 		}
 		w.want(w.sendNew(letter{to: "ann"}), "250 ")
@@ -52,7 +55,7 @@ func TestStuckScanIsReplaced(t *testing.T) {
 		old := strings.TrimSpace(w.run("systemctl show --property MainPID --value sluice"))
 		sendEndless()
 		await(t, "the end of the old process", func() bool { return w.run("[ ! -e /proc/"+old+" ] || echo runs") == "" })
-		w.want(getMetrics(), unused)
+		w.want(get("/metrics"), unused)
 		w.want(w.run("systemctl show --property NRestarts --property ActiveState sluice"), "NRestarts=0", "ActiveState=active")
 		honest := w.addressZip("minutes.txt")
 		w.want(w.sendPatiently(honest), "250 ")
