@@ -40,3 +40,13 @@ func TestLongBaseEndsAtALimit(t *testing.T) {
 		}
 	}
 }
+
+// Each "to" names the same frame of an animation.
+func TestRepeatedLastFramesTakeLinearTime(t *testing.T) {
+	smtptest.LimitCPU(t)
+	frame := strings.Repeat("to,", 300_000) + "to{" + strings.Repeat("opacity:1;", 100_000) + "}"
+	links, _ := drive{html: true}.run(t, "<style>@keyframes a{"+frame+"}</style><a href=http://a.test/>")
+	if len(links) != 1 {
+		t.Errorf("%v", links)
+	}
+}

@@ -94,6 +94,7 @@ func (s *Sheet) addKeyframes(name, frames []byte) {
 			n, unit, _ := cutNumber(trim(time))
 			if n == 100 && string(unit) == "%" || bytes.EqualFold(unit, []byte("to")) {
 				last.DeclareAll(block)
+				break
 			}
 		}
 	}
