@@ -156,16 +156,6 @@ func TestConfusing(t *testing.T) {
 
 // FuzzURL: a canonical address stays as it is, and plain addresses are read as
 // net/url reads them.
-// Punycode takes long for a long label, so no converter may get one.
-func TestLongLabelIsNotEncoded(t *testing.T) {
-	for letters, want := range map[int]bool{63: true, 64: false} {
-		var c canon
-		if got := c.parse([]byte("http://" + strings.Repeat("中", letters) + ".test/")); got != want {
-			t.Errorf("%d letters: %q", letters, c.out)
-		}
-	}
-}
-
 func FuzzURL(f *testing.F) {
 	for _, s := range []string{
 		"http://example.com/a/../b?c=%41#d", "http://%%36%31/%%34%31", "http://0x7f.1/", "http://[::ffff:1.2.3.4]:80/",

@@ -50,3 +50,13 @@ func TestRepeatedLastFramesTakeLinearTime(t *testing.T) {
 		t.Errorf("%v", links)
 	}
 }
+
+// The time for Punycode grows with the square of a label's length. The library refuses long ones, also in its loose form.
+func TestVeryLongLabelIsNotEncoded(t *testing.T) {
+	for letters, want := range map[int]bool{64: true, 1300: false} {
+		var c canon
+		if got := c.parse([]byte("http://" + strings.Repeat("中", letters) + ".test/")); got != want {
+			t.Errorf("%d letters: %.80q", letters, c.out)
+		}
+	}
+}
