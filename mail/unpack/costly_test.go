@@ -104,7 +104,6 @@ func TestWorkOnAPDFCounts(t *testing.T) {
 		return []byte("%PDF-1.7\n" + strings.Repeat("1 0 obj "+pdfStreamOf("/Type/ObjStm"+keys, "")+" endobj\n", n))
 	}
 	for name, file := range map[string][]byte{
-		"keys":                        lockedOften(),
 		"search for their dictionary": []byte("%PDF-1.7\ntrailer <</Encrypt 9 0 R>> 8 0 obj <</Encrypt 9 0 R>> endobj " + strings.Repeat("9 0 obj(", 2000)),
 		"filters":                     streams(200, "/Filter["+strings.Repeat("/LZW", 16)+"]"),
 		"rows of predictors":          streams(20, "/Filter/LZW/DecodeParms<</Predictor 12/Columns 1048576>>"),
@@ -156,11 +155,28 @@ func TestManyReferencesToManyStreams(t *testing.T) {
 	}
 }
 
-// Each dictionary has a copy of the targets of those inside it.
-func TestNestedTargetsTakeMemory(t *testing.T) {
+// An action has the targets of those inside it.
+func TestNestedTargetsAreKeptOnce(t *testing.T) {
 	file := makePDF("", strings.Repeat("<</S/Launch/F", 90)+"["+strings.Repeat("(a.pdf)", 1000)+"]"+strings.Repeat(">>", 90))
-	if r := read(t, TypePDF, "", file, 0, Limits{Memory: 16 << 20}); !r.has(RuleMemory) {
-		t.Errorf("%s", r)
+	p := &pdf{out: &emitter{b: NewBudget(Limits{}, nil, "")}, work: len(file)}
+	p.object(file, bytes.Index(file, []byte("<<")), 1, 0, false)
+	if n := len(p.launches.targets); n < 1000 || n > 1090 {
+		t.Errorf("%d targets", n)
+	}
+}
+
+// Keys are no content, so only the time ends this.
+func TestKeysEndWithTheTime(t *testing.T) {
+	for questions, want := range map[int]bool{100: true, 1000: false} {
+		b := NewBudget(Limits{}, nil, "")
+		meter := &countdown{left: questions}
+		b.Meter = meter
+		r := openPDF(b, &told{t: t})
+		r.Write(lockedOften())
+		r.Close(true)
+		if got := b.end.Rule == RuleTime; got != want || meter.unpacked > 64<<10 {
+			t.Errorf("after %d questions: %v, and %d octets are counted", questions, b.end, meter.unpacked)
+		}
 	}
 }
 

@@ -20,10 +20,6 @@ import (
 const pdfPad = "\x28\xBF\x4E\x5E\x4E\x75\x8A\x41\x64\x00\x4E\x56\xFF\xFA\x01\x08" +
 	"\x2E\x2E\x00\xB6\xD0\x68\x3E\x80\x2F\x0C\xA9\xFE\x64\x53\x69\x7A"
 
-// pdfKeyCost is charged for each encryption dictionary that is tried: 32 KiB. A key
-// for AES-256 takes a millisecond.
-const pdfKeyCost = 32 << 10
-
 // unlock finds the encryption dictionary and the key for an empty password.
 func (p *pdf) unlock() {
 	if !p.encrypt {
@@ -46,7 +42,7 @@ func (p *pdf) unlock() {
 		dicts = append(dicts, p.encryptAt)
 	}
 	for _, at := range dicts {
-		if !p.out.charge(pdfKeyCost) {
+		if !p.out.alive() { // a key for AES-256 takes a millisecond
 			return
 		}
 		s := make(pdfSecurity)

@@ -133,6 +133,7 @@ func (o *pdfObject) dict() pdfDict {
 			}
 			if d.launch {
 				o.p.launches.addAction(d.targets)
+				d.targets = d.targets[:min(len(d.targets), 1)] // or each action around this one would keep a copy of all
 			}
 			return d
 		case t.kind == pdfName && valued:
@@ -162,9 +163,7 @@ func (o *pdfObject) take(d *pdfDict, key string, t pdfToken) {
 		if in := o.dict(); (key == "DecodeParms" || key == "DP") && len(d.parms) < pdfFilters {
 			d.parms = append(d.parms, in.own)
 		} else if namesFile(key) {
-			for _, target := range in.targets {
-				o.p.addTarget(d, target)
-			}
+			d.targets = append(d.targets, in.targets...)
 		}
 	case t.kind == pdfName && key == "Type":
 		d.kind = string(t.text)
