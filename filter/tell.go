@@ -26,7 +26,7 @@ func (b *body) attach(r *Run) {
 	}
 }
 
-// tell calls f for every receiver, in chain order, unless Content has given up.
+// tell calls f for every receiver, in chain order, unless Content has failed.
 func (b *body) tell(f func(*receiver)) {
 	for i := 0; i < len(b.receivers); {
 		i = b.tellFrom(i, f)

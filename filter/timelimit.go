@@ -22,10 +22,12 @@ const (
 	// unpackedPerOctet is how many unpacked octets earn as much time as one that was received: 16.
 	// Pages full of links in bzip2 need two thirds of that.
 	unpackedPerOctet = 16
+	// contentGrace is the processor time for which Content may go on beyond the limit: 1 s.
+	contentGrace = time.Second
 )
 
 // A timeLimit bounds the processor time of the calls that a message's scanners get on the session's goroutine, where no
-// deadline can interrupt them. Beyond it the message gets the finding limit.time, and is not taken apart any further. That
+// deadline can interrupt them. Beyond it the message gets the finding limit.time, and no archive is read any further. That
 // finding defers and does not reject, as the time is an estimate. A scanner that goes on all the same is stuck: see OnStuck.
 type timeLimit struct {
 	cpulimit.Meter
@@ -59,16 +61,19 @@ func (l *timeLimit) Unpacked(n int) { l.Allow(l.perOctet * time.Duration(n) / un
 // IsOver reports whether the time is used up.
 func (l *timeLimit) IsOver() bool { return l.over.Load() }
 
-// Exceeded makes Content give up. The other modules finish, or the sender would lose the proof of who it is.
-func (l *timeLimit) Exceeded() {
+// Exceeded ends the unpacking. The message's own parts are still read if that is quick, as the operator may deliver mail
+// with limit.time. Otherwise Content fails, which defers by itself.
+func (l *timeLimit) Exceeded(beyond time.Duration) {
 	if l.content == nil {
 		return
 	}
-	l.content.Publish(ContentRules.Finding(unpack.RuleTime, ""))
-	l.content.board.mu.Lock()
-	defer l.content.board.mu.Unlock()
-	l.content.failed.Store(true)
-	l.over.Store(true)
+	if !l.over.Load() {
+		l.content.Publish(ContentRules.Finding(unpack.RuleTime, ""))
+		l.over.Store(true)
+	}
+	if beyond >= contentGrace {
+		l.content.fail(overdue)
+	}
 }
 
 // Stuck takes the run away from its goroutine, if somebody wants to know.

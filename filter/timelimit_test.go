@@ -88,7 +88,7 @@ func zippedMessage(t *testing.T, files, size int) []byte {
 	return []byte(message)
 }
 
-// A module that is slow in a member of an archive gets no further part. The message is deferred, and other modules finish.
+// A module that is slow in a member of an archive gets no further member. The message is deferred, and other modules finish.
 func TestSlowModuleEndsAtTheLimit(t *testing.T) {
 	smtptest.Bubble(t, func(t *testing.T) {
 		memory := unpack.NewMemory(32 << 20)
@@ -103,20 +103,41 @@ func TestSlowModuleEndsAtTheLimit(t *testing.T) {
 			}
 			parts++
 			for parts == 3 && !ch.board.limit.IsOver() {
-				time.Sleep(time.Second)
+				time.Sleep(100 * time.Millisecond)
 			}
 		}, Entry{Module: other})
 		r.OnStuck(func() { t.Error("a call that has ended is stuck") })
 		passThrough(t, r, zippedMessage(t, 100, 5000))
 		found := r.Findings()
 		r.Close()
-		if !slices.Equal(rules(found), []string{"limit.time", "other.finished"}) || found[0].Force != policy.Defer || found[0].Class != policy.Plain {
+		if !slices.Equal(slices.Compact(rules(found)), []string{"limit.time", "other.finished"}) || found[0].Force != policy.Defer || found[0].Class != policy.Plain {
 			t.Errorf("found %+v", found)
 		}
 		if parts != 3 || memory.Held() != 0 {
 			t.Errorf("%d parts were opened, and %d octets are held", parts, memory.Held())
 		}
 	})
+}
+
+// Whoever delivers mail with limit.time must not get a part that nobody has looked at.
+func TestPartsAfterTheLimitAreReadOrContentFails(t *testing.T) {
+	for beyond, want := range map[time.Duration][]string{0: {"limit.time"}, contentGrace: {"limit.time", "content.failed"}} {
+		parts := 0
+		r := beginSlow(t, Content{}, func(method string, ch *Channel) {
+			if method != "OpenPart" {
+				return
+			}
+			parts++
+			if parts == 2 {
+				ch.board.limit.Exceeded(beyond)
+			}
+		})
+		passThrough(t, r, []byte("Content-Type: multipart/mixed; boundary=a\r\n\r\n"+strings.Repeat("--a\r\n\r\nText\r\n", 3)+"--a--\r\n"))
+		if found := rules(r.Findings()); !slices.Equal(found, want) || (parts > 2) != (beyond == 0) {
+			t.Errorf("%v beyond the limit: found %v in %d parts", beyond, found, parts)
+		}
+		r.Close()
+	}
 }
 
 // The call takes longer than a small message may stall.
@@ -126,10 +147,11 @@ func TestSizeEarnsTime(t *testing.T) {
 		message []byte
 		want    bool
 	}{
-		"small":            {letter(1000), true},
-		"2 MiB received":   {letter(2 << 20), false},
-		"2 MiB unpacked":   {zippedMessage(t, 2, 1<<20), true},
-		"30 MiB, unpacked": {zippedMessage(t, 30, 1<<20), false},
+		"small":             {letter(1000), true},
+		"2 MiB received":    {letter(2 << 20), false},
+		"2 MiB unpacked":    {zippedMessage(t, 2, 1<<20), true},
+		"30 MiB unpacked":   {zippedMessage(t, 30, 1<<20), false},
+		"3,000 empty files": {zippedMessage(t, 3000, 0), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			smtptest.Bubble(t, func(t *testing.T) {
@@ -195,7 +217,7 @@ func TestStuckModuleIsGivenUp(t *testing.T) {
 					t.Error("the reading goes on")
 				})
 				r.Close()
-				if found := rules(r.Findings()); err != ErrStuck || !slices.Equal(found, []string{"limit.time"}) || cpulimit.CountStuck() != before+1 {
+				if found := rules(r.Findings()); err != ErrStuck || !slices.Contains(found, "limit.time") || cpulimit.CountStuck() != before+1 {
 					t.Errorf("error %v, findings %v, and %d are stuck", err, found, cpulimit.CountStuck()-before)
 				}
 				isFree.Store(true)

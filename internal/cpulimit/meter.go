@@ -28,8 +28,9 @@ const (
 
 // An Owner learns what a Meter has found. Its methods run on another goroutine. Begin and End wait until they have returned.
 type Owner interface {
-	// Exceeded is called once, when the allowance is used up. The work should end now.
-	Exceeded()
+	// Exceeded is called when the allowance is used up, and the work should end. It is called again at each sample
+	// beyond the limit, with the processor time that was used there.
+	Exceeded(beyond time.Duration)
 	// Stuck is called during a call that has not ended long after that.
 	Stuck()
 }
@@ -117,10 +118,9 @@ func (m *Meter) sample() {
 	m.readClock()
 	worked := min(m.worked, longestSample)
 	m.worked, m.sampling = 0, false
-	had := m.usage.exceeded
-	m.usage.add(worked, m.share.estimate(worked, m.calls > 0), time.Duration(m.allowance.Load()))
-	if m.usage.exceeded && !had && m.Owner != nil {
-		m.Owner.Exceeded()
+	within := m.usage.add(worked, m.share.estimate(worked, m.calls > 0), time.Duration(m.allowance.Load()))
+	if !within && m.Owner != nil {
+		m.Owner.Exceeded(m.usage.overdueCPU)
 	}
 	switch {
 	case m.calls <= 0:
@@ -145,8 +145,8 @@ type usage struct {
 	overdue, overdueCPU time.Duration // beyond the limit
 }
 
-// add adds calls that took the time worked on the clock, and cpu of a processor.
-func (u *usage) add(worked, cpu, allowance time.Duration) {
+// add adds calls that took the time worked on the clock, and cpu of a processor. It reports whether they are within the limit.
+func (u *usage) add(worked, cpu, allowance time.Duration) (within bool) {
 	if allowance != u.allowance {
 		u.allowance, u.stalled = allowance, 0
 	}
@@ -154,12 +154,14 @@ func (u *usage) add(worked, cpu, allowance time.Duration) {
 	u.stalled += worked
 	switch {
 	case u.cpu <= allowance && u.stalled <= allowance+longestStall:
+		return true
 	case !u.exceeded:
 		u.exceeded = true
 	default:
 		u.overdue += worked
 		u.overdueCPU += cpu
 	}
+	return false
 }
 
 func (u *usage) isStuck() bool {

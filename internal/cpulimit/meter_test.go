@@ -57,8 +57,8 @@ func TestSlowCallIsNotStuck(t *testing.T) {
 // An owner counts what it is told.
 type owner struct{ exceeded, stuck atomic.Int32 }
 
-func (o *owner) Exceeded() { o.exceeded.Add(1) }
-func (o *owner) Stuck()    { o.stuck.Add(1) }
+func (o *owner) Exceeded(time.Duration) { o.exceeded.Add(1) }
+func (o *owner) Stuck()                 { o.stuck.Add(1) }
 
 func TestCallIsStuckUntilItEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -67,7 +67,7 @@ func TestCallIsStuckUntilItEnds(t *testing.T) {
 		m.Allow(time.Second)
 		m.Begin()
 		time.Sleep(time.Hour)
-		if o.exceeded.Load() != 1 || o.stuck.Load() != 1 || CountStuck() != 1 {
+		if o.exceeded.Load() == 0 || o.stuck.Load() != 1 || CountStuck() != 1 {
 			t.Errorf("exceeded %d times, stuck %d times, and %d are counted", o.exceeded.Load(), o.stuck.Load(), CountStuck())
 		}
 		m.End()

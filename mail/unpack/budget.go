@@ -59,6 +59,10 @@ func (unmetered) Begin()       {}
 // 8 MiB. Reading them costs little, and the members of damaged files sometimes overlap.
 const shareFrom = 8 << 20
 
+// entryBytes is the content that a member counts as for the Meter: 8 KiB. A new decoder
+// can take a millisecond, however small its member is.
+const entryBytes = 8 << 10
+
 // grantSize is the unit in which a Budget takes memory from the Memory:
 // 256 KiB, so that it rarely needs the lock that all messages share.
 const grantSize = 256 << 10
@@ -165,6 +169,7 @@ func (b *Budget) output(n int, leaf int64) bool {
 func (b *Budget) entry() bool {
 	if b.end.Rule == "" {
 		b.entries++
+		b.Meter.Unpacked(entryBytes)
 		if b.entries > b.Limits.Entries {
 			b.exhaust(RuleEntries, Exhausted, "")
 		}
@@ -174,10 +179,10 @@ func (b *Budget) entry() bool {
 
 // reserve takes n bytes of memory and may wait for them. If it returns false
 // nothing was taken, and the budget is exhausted.
-func (b *Budget) reserve(n int64) bool {
-	if b.end.Rule != "" {
-		return false
-	}
+func (b *Budget) reserve(n int64) bool { return b.end.Rule == "" && b.take(n) }
+
+// take is reserve without a look at whether the budget is exhausted.
+func (b *Budget) take(n int64) bool {
 	if n > b.room() {
 		b.exhaust(RuleMemory, Exhausted, "message")
 		return false
@@ -229,7 +234,9 @@ func (b *Budget) Hold(n int64) (Note, bool) {
 		b.free(-n)
 		return Note{}, true
 	}
-	ok := n <= b.Limits.Memory-b.used && b.reserve(n) // not tryReserve: too small a Memory must give a Note
+	// A caller that gets no memory reports content that is too large, so it still gets some when only the time is up.
+	open := b.end.Rule == "" || b.end.Rule == RuleTime
+	ok := open && n <= b.Limits.Memory-b.used && b.take(n) // not tryReserve: too small a Memory must give a Note
 	return b.end, ok
 }
 

@@ -102,8 +102,11 @@ func TestTime(t *testing.T) {
 		r := Open(TypeGzip, "", b, rec)
 		r.Write(gzipped("", mixed(octets)))
 		r.Close(true)
-		if whole := meter.unpacked == octets; !slices.Equal(rec.notes, want) || whole != (want == nil) {
+		if whole := meter.unpacked == octets+entryBytes; !slices.Equal(rec.notes, want) || whole != (want == nil) {
 			t.Errorf("after %d questions: notes %v, and %d octets", questions, rec.notes, meter.unpacked)
+		}
+		if _, ok := b.Hold(1000); !ok {
+			t.Errorf("after %d questions there is no memory for other content", questions)
 		}
 	}
 }
