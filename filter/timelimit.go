@@ -20,7 +20,7 @@ const (
 	// leastStep is the least time for each step: 1 s, as the estimate can be off by a sample or two.
 	leastStep = time.Second
 	// unpackedPerOctet is how many unpacked octets earn as much time as one that was received: 16.
-	// Pages full of links in bzip2 need two thirds of that.
+	// Even pages full of links, in bzip2, need less.
 	unpackedPerOctet = 16
 	// contentGrace is the processor time for which Content may go on beyond the limit: 1 s.
 	contentGrace = time.Second
