@@ -24,6 +24,7 @@ import (
 	"sluice/policy"
 	"sluice/policy/banlist"
 	"sluice/policy/routing"
+	"sluice/quarantine"
 	"sluice/test/smtptest"
 )
 
@@ -252,7 +253,7 @@ var ways = map[string]func(v *visitor, c trial, link string) *httptest.ResponseR
 	"digest link": func(v *visitor, c trial, link string) *httptest.ResponseRecorder {
 		switch {
 		case c.owner == ann && c.isEntry():
-			return v.press(link, c.kind, "yes")
+			return v.press(linkTo(map[string]quarantine.LinkAction{settings.Allow: quarantine.AllowAndDeliver, settings.Block: quarantine.Block}[c.kind], link))
 		case c.kind == settings.Release:
 			return v.press(link)
 		}

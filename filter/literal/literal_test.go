@@ -179,9 +179,9 @@ func TestMessageWithoutStringsAllocatesNothingHere(t *testing.T) {
 		run.Finish(ctx)
 		run.Close()
 	})
-	// For the Run, its content's board, and the copy of the recipients.
-	if allocs > 3 {
-		t.Errorf("%v allocations a message, want 3", allocs)
+	// For the Run, its content's board, the copy of the recipients, and two for the time limit's timer.
+	if allocs > 5 {
+		t.Errorf("%v allocations a message, want 5", allocs)
 	}
 }
 

@@ -201,14 +201,16 @@ func TestSignOutCommandPrintsTheWarning(t *testing.T) {
 	wantCommand(t, "console --sign-out ann@y.test --admin "+server.Listener.Addr().String(), ExitDone, "ann@y.test.\nWarning: Check it.\n", "")
 }
 
-func TestHeldCommandsReadAllPages(t *testing.T) {
+// The API lists all rows of an id on one page.
+func TestHeldCommandsAskForTheID(t *testing.T) {
 	pages := map[string]string{
-		"":  `{"held": [{"id": "both", "rcpt": "ann@y.test"}], "next": "2"}`,
-		"2": `{"held": [], "next": "3"}`,
-		"3": `{"held": [{"id": "both", "rcpt": "tom@y.test"}, {"id": "old", "rcpt": "bea@y.test", "where": "vault"}]}`,
+		"":     `{"held": [{"id": "both", "rcpt": "ann@y.test"}], "next": "2"}`,
+		"none": `{"held": []}`,
+		"both": `{"held": [{"id": "both", "rcpt": "ann@y.test"}, {"id": "both", "rcpt": "tom@y.test"}]}`,
+		"old":  `{"held": [{"id": "old", "rcpt": "bea@y.test", "where": "vault"}]}`,
 	}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+consoleAPI+"/quarantine", func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, pages[r.FormValue("next")]) })
+	mux.HandleFunc("GET "+consoleAPI+"/quarantine", func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, pages[r.FormValue("id")]) })
 	mux.HandleFunc("POST "+consoleAPI+"/quarantine/{id}/release", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{"reply": "Done."}`) })
 	server := httptest.NewServer(mux)
 	defer server.Close()
