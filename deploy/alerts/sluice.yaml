@@ -238,7 +238,7 @@ groups:
             or sluice_problem_severity{code=~"encryption_key|mail_silent|mta_sts_wrong|other|pod_not_ready|port_shared|redis_evicting"}
             or sluice_problem_severity{code=~"sender_suspended|spool_stranded|spool_unread|spooling|state_unread|state_unsaved"}
             or sluice_problem_severity{code=~"store_damaged|store_empty|store_lost|store_restored|tlsa_wrong|vault_damaged"}
-            or sluice_problem_severity{code=~"vault_key_missing|vault_refusing|vault_uncopied|vault_undelivered"}
+            or sluice_problem_severity{code=~"scan_stuck|vault_key_missing|vault_refusing|vault_uncopied|vault_undelivered"}
           ) >= 2
           unless on (code) ALERTS{alertstate="firing",alertname!="SluiceProblem"}
         for: 5m
