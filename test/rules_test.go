@@ -61,6 +61,8 @@ func folder(p *packages.Package) string {
 // in "/..." includes the packages below it.
 var layers = []struct{ packages, never, reason string }{
 	{"stream", "cluster cluster/store/...", "a session reaches all of these through interfaces"},
+	{"stream/judge", "stream/upstream stream/retry", "a judge knows no destination, and no earlier attempt"},
+	{"stream/retry", "stream/upstream stream/judge", "notes know no destination, and decide nothing"},
 	{"quarantine/vault", "stream/... policy filter/...", "the vault knows no sessions and no rights"},
 	{"console/...", "stream config", "its Site gives it the settings in force"},
 	{"daemon/assemble", "daemon/site console", "commands check a file without a running proxy"},

@@ -81,12 +81,18 @@ func (h *Host) Ask(request string) string {
 // LogOf sends a message for u@y.test, whatever the replies are, and returns the line that the log has for it.
 func (h *Host) LogOf(message string) string {
 	h.T.Helper()
+	return h.LogOfMail("a@x.test", "u@y.test", message)
+}
+
+// LogOfMail is LogOf with another envelope.
+func (h *Host) LogOfMail(from, to, message string) string {
+	h.T.Helper()
 	const mark = `"msg":"message"`
 	before := len(h.Log.String())
 	c := smtptest.Dial(h.T, h.Mail)
 	c.Hello()
-	c.Do("MAIL FROM:<a@x.test>")
-	if strings.HasPrefix(c.Do("RCPT TO:<u@y.test>"), "250") {
+	c.Do("MAIL FROM:<" + from + ">")
+	if strings.HasPrefix(c.Do("RCPT TO:<"+to+">"), "250") {
 		c.Data(message)
 	}
 	c.Do("QUIT")
