@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -188,6 +189,29 @@ func (s *storedSite) awaitObjects(prefix string) {
 	})
 }
 
+// listShelved returns the names of the objects of held mail and of copies.
+func (s *storedSite) listShelved() (all []string) {
+	s.t.Helper()
+	for _, shelf := range []vault.Shelf{vault.Held, vault.Copy} {
+		names, err := s.stores.List(s.t.Context(), "vault/1/"+string(shelf)+"/", "")
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		all = append(all, names...)
+	}
+	return all
+}
+
+// wantLeft checks how many of some objects are still stored. A report of care does not tell, if the pod's own pass has
+// come first.
+func (s *storedSite) wantLeft(when string, of []string, want int) {
+	s.t.Helper()
+	left := slices.DeleteFunc(s.listShelved(), func(name string) bool { return !slices.Contains(of, name) })
+	if len(left) != want {
+		s.t.Errorf("%s: the stores have %q of %q, want %d", when, left, of, want)
+	}
+}
+
 // wantInHistory reads all pages of the history. A search ends its page after a second, and a clock that is ahead
 // puts a hundred empty days before the first mail.
 func (s *storedSite) wantInHistory(text string) {
@@ -216,6 +240,7 @@ func TestNothingExpiresByAClockThatIsAhead(t *testing.T) {
 		callAdmin(s.Proxy, "POST /-/lists?list=block&entry=command.test&for=1h", "")
 		s.shelve(vault.Held, "school", "held before")
 		s.shelve(vault.Copy, "school", "copied before")
+		old := s.listShelved()
 		s.isDown = true
 		s.start(0)
 		s.shelve(vault.Waiting, "school", "waits")
@@ -224,6 +249,7 @@ func TestNothingExpiresByAClockThatIsAhead(t *testing.T) {
 		}
 		s.shelve(vault.Held, "school", "held meanwhile")
 		s.ask("POST /vault/care", `"removed":0`)
+		s.wantLeft("ahead", old, 2)
 		s.wantIn("ahead", s.shown(), "The clock has jumped ahead by 100 days", "sluice confirm clock", "sluice_clock_jump_seconds 8")
 		s.wantInHistory("ann@school.test")
 		if restarts { // which begins with a pass over the waiting mail
@@ -241,8 +267,9 @@ func TestNothingExpiresByAClockThatIsAhead(t *testing.T) {
 		s.wantIn("lists", callAdmin(s.Proxy, "GET /-/lists", "").Body.String(), "command.test")
 
 		s.start(100 * oneDay)
-		s.confirm("clock")
-		s.ask("POST /vault/care", `!"removed":0`)
+		s.confirm("clock") // which can make the pod's own pass due
+		s.ask("POST /vault/care", "200 ", `"failed":[]`)
+		s.wantLeft("confirmed", old, 0)
 		s.start(100 * oneDay)
 		s.wantIn("confirmed", s.shown(), "!The clock")
 		s.ask("GET /quarantine", "!held before", "held meanwhile")
