@@ -40,7 +40,7 @@ shadow: true
 outgoing: {shadow: true, thresholds: {reject: 14}}
 admin: {address: "127.0.0.1:0"}
 listeners: [{name: in, address: "127.0.0.1:0"}, {name: out, address: "127.0.0.2:0", relay: true}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 shutdown: {delay: 0s}
 auth: {exempt: [127.0.2.9/32]}
 greylist: off

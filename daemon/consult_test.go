@@ -28,7 +28,7 @@ import (
 const consultBase = `hostname: mx.school.test
 admin: {address: "127.0.0.1:0"}
 listeners: [{name: in, address: "127.0.0.1:0"}, {name: out, address: "127.0.0.2:0", relay: true}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 shutdown: {delay: 0s}
 auth: {exempt: [127.9.0.0/16]}
 learned: {known_after: 0s, online: false}

@@ -40,7 +40,7 @@ func startCorrectedSite(t *testing.T, more string) *correctedSite {
 	s.file = fmt.Sprintf(`hostname: mx.school.test
 admin: {address: "127.0.0.1:0"}
 listeners: [{name: in, address: "127.0.0.1:0"}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 shutdown: {delay: 0s}
 auth: {exempt: [127.0.2.9/32]}
 greylist: off

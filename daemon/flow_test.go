@@ -41,7 +41,7 @@ func TestServerThatRefusesSessions(t *testing.T) {
 				routes += fmt.Sprintf("- {domains: [t%d.test], servers: [{address: %q}], tls: none}\n", i, address)
 				tenants += fmt.Sprintf("- {name: t%d, domains: [t%d.test]}\n", i, i)
 			}
-			return fmt.Sprintf("hostname: mx.test\nadmin: {address: '127.0.0.1:0'}\nlisteners: [{name: in, address: '127.0.0.1:0'}]\ndns: {servers: [%q]}\n", dns) +
+			return fmt.Sprintf("hostname: mx.test\nadmin: {address: '127.0.0.1:0'}\nlisteners: [{name: in, address: '127.0.0.1:0'}]\ndns: {servers: [%q], timeout: 1m}\n", dns) +
 				"routes:\n" + routes + "tenants:\n" + tenants
 		})
 		var s SiteStatus

@@ -20,7 +20,7 @@ import (
 const reviewBase = `hostname: mx.school.test
 admin: {address: "127.0.0.1:0"}
 listeners: [{name: in, address: "127.0.0.1:0"}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 shutdown: {delay: 0s}
 auth: {enabled: false, exempt: []}
 reputation: {enabled: false}

@@ -47,7 +47,7 @@ func TestSetupsFileForwardsButSignsNoForgery(t *testing.T) {
 		return strings.NewReplacer("shadow: true", "shadow: false", "greylist: doubt", "greylist: off",
 			"tag: 6, quarantine: 10, reject: 15", "tag: 0.1, reject: 1000", // so that the forgery gets in
 			"\nrelay:\n", fmt.Sprintf("\nrelay:\n  routes: [{domains: [\"*\"], servers: [{address: %q}], tls: none}]\n", remote),
-		).Replace(writeBySetup(t, resolver, remote)) + fmt.Sprintf("dns: {servers: [%q]}\nauth: {exempt: [127.0.2.9/32]}\n", resolver)
+		).Replace(writeBySetup(t, resolver, remote)) + fmt.Sprintf("dns: {servers: [%q], timeout: 1m}\nauth: {exempt: [127.0.2.9/32]}\n", resolver)
 	})
 	h.publishForwardingZone()
 	h.wantForward("a friend's letter", "x@far.test", h.deliverFrom(farServer, "in", "x@far.test", "ann@school.test", letterOf("x@far.test")), "250")

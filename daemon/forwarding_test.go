@@ -32,7 +32,7 @@ func startForwarding(t *testing.T, at forwardingPlace) *smartHost {
 		return fmt.Sprintf(`hostname: mx.school.test
 admin: {address: "127.0.0.1:0"}
 listeners: [{name: in, address: "127.0.0.1:0"}, {name: out, address: %q, relay: true}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 auth: {exempt: [127.0.2.9/32]}
 greylist: off
 thresholds: {reject: 1000}

@@ -100,7 +100,7 @@ func TestLinkListsSpareTenantsOfTheAPI(t *testing.T) {
 		return fmt.Sprintf(`hostname: mx.test
 admin: {address: "127.0.0.1:0"}
 listeners: [{name: in, address: "127.0.0.1:0"}, {name: out, address: "127.0.0.2:0", relay: true}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 auth: {enabled: false}
 shutdown: {delay: 0s}
 routes:

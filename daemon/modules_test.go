@@ -77,7 +77,7 @@ func TestEnginesOverReload(t *testing.T) {
 func TestOutgoingModules(t *testing.T) {
 	dns := smtptest.StartDNS(t, "phish.test.list.test. 60 IN A 127.0.0.2", "test.list.test. 60 IN A 127.0.0.2")
 	src := goodConfig(t, "")
-	writeFile(t, src.File, strings.Replace(baseConfig, `:0"}]`, `:0", relay: true}]`, 1)+fmt.Sprintf(`dns: {servers: [%q]}
+	writeFile(t, src.File, strings.Replace(baseConfig, `:0"}]`, `:0", relay: true}]`, 1)+fmt.Sprintf(`dns: {servers: [%q], timeout: 1m}
 dns_lists: [{name: links, zone: list.test, ask: [links, dkim], score: 20}]
 learned: {model: %s}
 antivirus: {engines: [{name: clamav, address: "127.0.0.1:9", on_failure: open}]}

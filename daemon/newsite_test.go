@@ -15,7 +15,7 @@ import (
 
 func TestNewSiteHasOnlyAdvice(t *testing.T) {
 	h := startHostWith(t, func(resolver, remote string) string {
-		return writeBySetup(t, resolver, remote) + fmt.Sprintf("dns: {servers: [%q]}\n", resolver)
+		return writeBySetup(t, resolver, remote) + fmt.Sprintf("dns: {servers: [%q], timeout: 1m}\n", resolver)
 	})
 	smtptest.Await(t, smtptest.Patience, "the line about the key", func() bool { return h.hasProblem("does not confirm") })
 	if all := h.status.gatherProblems(t.Context()); all[0].Severity != problem.Advice {

@@ -39,7 +39,7 @@ func TestWebhookTellsOfTheMailServer(t *testing.T) {
 	}}
 	h := startHostWith(t, func(dns, _ string) string {
 		return fmt.Sprintf("hostname: mx.test\nadmin: {address: '127.0.0.1:0'}\nlisteners: [{name: in, address: '127.0.0.1:0'}]\ngreylist: off\nthresholds: {reject: 1000}\n"+
-			"console: {webhook: %q}\ndns: {servers: [%q]}\nroutes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n", hook.URL+"/s3cret", dns, smtptest.FreeAddr(t))
+			"console: {webhook: %q}\ndns: {servers: [%q], timeout: 1m}\nroutes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n", hook.URL+"/s3cret", dns, smtptest.FreeAddr(t))
 	}, func(p *Proxy) { p.notices = clock })
 	h.sendFrom("127.0.0.1", "in", "a@x.test", "b@y.test", "Subject: Hello\r\n\r\nHello\r\n")
 	smtptest.Await(t, 5*time.Minute, "the line about the webhook", func() bool { return h.hasProblem("did not reach the webhook: it answers 502") })

@@ -37,7 +37,7 @@ func TestStatusCommandAndGaugeAgree(t *testing.T) {
 				remote = smtptest.FreeAddr(t)
 			}
 			return fmt.Sprintf("hostname: mx.test\nadmin: {address: '127.0.0.1:0'}\nlisteners: [{name: in, address: '127.0.0.1:0'}]\ngreylist: off\n"+
-				"thresholds: {reject: 1000}\ndns: {servers: [%q]}\nroutes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n", dns, remote) + c.more
+				"thresholds: {reject: 1000}\ndns: {servers: [%q], timeout: 1m}\nroutes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n", dns, remote) + c.more
 		})
 		if reply := h.sendFrom("127.0.0.1", "in", "a@x.test", "b@y.test", "Subject: Hello\r\n\r\nHello\r\n"); !strings.Contains(reply, c.reply+" ") {
 			t.Errorf("%+v: %s", c, reply)
@@ -93,7 +93,7 @@ func TestListWithoutTestEntry(t *testing.T) {
 func TestRejectedNoticeIsShown(t *testing.T) {
 	h := startHostWith(t, func(dns, remote string) string {
 		return fmt.Sprintf("hostname: mx.test\nadmin: {address: '127.0.0.1:0'}\nlisteners: [{address: '127.0.0.1:0'}]\nconsole: {operators: [ops@far.test]}\n"+
-			"dns: {servers: [%q]}\nroutes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n", dns, remote)
+			"dns: {servers: [%q], timeout: 1m}\nroutes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n", dns, remote)
 	})
 	if m := h.mailer(); !m.sendNotice(t.Context(), "Problem", "") || m.refusal.Load() == nil {
 		t.Error("it is tried again, or not shown")

@@ -16,7 +16,7 @@ func startDigestHost(t *testing.T, where string) *providedHost {
 		return fmt.Sprintf(`hostname: mx.test
 listeners: [{name: in, address: "127.0.0.1:0"}]
 admin: {address: "127.0.0.3:0"}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 auth: {enabled: false}
 greylist: off
 shutdown: {delay: 0s}

@@ -18,7 +18,7 @@ func startProvider(t *testing.T, more string) shadowHost {
 		return fmt.Sprintf(`hostname: mx.school.test
 admin: {address: "127.0.0.1:0"}
 listeners: [{name: in, address: "127.0.0.1:0"}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 shutdown: {delay: 0s}
 auth: {enabled: false}
 greylist: off

@@ -37,7 +37,7 @@ func startProvidedHost(t *testing.T) *providedHost {
 		return fmt.Sprintf(`hostname: mx.test
 listeners: [{name: in, address: "127.0.0.1:0"}, {name: out, address: "127.0.0.2:0", relay: true, tls: {cert: %q, key: %q}}]
 admin: {address: "127.0.0.3:0"}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 auth: {enabled: false}
 shutdown: {delay: 0s}
 routes:

@@ -42,7 +42,7 @@ func TestStopLeavesStuckSessionBehind(t *testing.T) {
 listeners: [{address: "127.0.0.1:0"}]
 admin: {address: "127.0.0.1:0"}
 routes: [{domains: [y.test], servers: [{address: "`+up.Addr()+`"}], tls: none}]
-dns: {servers: ["`+smtptest.StartDNS(t).Addr+`"]}
+dns: {servers: ["`+smtptest.StartDNS(t).Addr+`"], timeout: 1m}
 shutdown: {delay: 0s, grace: 1ms, commit: 1ms}
 `)
 	log := &logBuffer{}

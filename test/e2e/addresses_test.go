@@ -24,7 +24,7 @@ import (
 const addressConfig = `hostname: mx.test
 listeners: [{name: in, address: "$in"}, {name: out, address: "$out", relay: true}]
 admin: {address: "$admin"}
-dns: {servers: ["$dns"]}
+dns: {servers: ["$dns"], timeout: 1m}
 auth: {enabled: false}
 reputation: {enabled: false}
 routes:

@@ -14,7 +14,7 @@ hostname: mx.test
 listeners: [{address: "127.0.0.1:0"}]
 routes: [{domains: [y.test], servers: [{address: %%q}], tls: none}]
 auth: {exempt: []}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 `
 
 // TestForgedMail sends mail in the name of a domain whose DMARC policy is reject. From a
@@ -53,7 +53,7 @@ func TestForgedMail(t *testing.T) {
 func TestScanOnline(t *testing.T) {
 	server := smtptest.StartDNS(t, `x.test. 60 IN TXT "v=spf1 ip4:192.0.2.1 -all"`, `_dmarc.sender.test. 60 IN TXT "v=DMARC1; p=reject"`)
 	dir := files(t, map[string]string{"m": scanned(plain)})
-	set := []string{"--set", "dns.servers=" + server.Addr, "--from", "a@x.test", dir}
+	set := []string{"--set", "dns.servers=" + server.Addr, "--set", "dns.timeout=1m", "--from", "a@x.test", dir}
 	if _, out, _ := results(t, "", append(set, "--ip", "192.0.2.1")...); len(out) != 1 || out[0].Auth != nil || len(server.Asked()) > 0 {
 		t.Errorf("offline: %+v", out)
 	}

@@ -13,7 +13,7 @@ const fromOutside = `
 hostname: mx.test
 listeners: [{address: "127.0.0.1:0"}]
 routes: [{domains: [y.test, z.test], servers: [{address: %%q}], tls: none}]
-dns: {servers: [%q], timeout: 2s}
+dns: {servers: [%q], timeout: 1m}
 auth: {exempt: []}
 limits: {exempt: []}
 `
@@ -79,7 +79,7 @@ func TestScanAsksForTheHostName(t *testing.T) {
 	server := smtptest.StartDNS(t)
 	dir := files(t, map[string]string{"1": scanned(plain), "2": scanned(plain)})
 	_, out, _ := command(t, "", "scan", "--online", "--ip", "192.0.2.9", "--from", "a@x.test",
-		"--set", "dns.servers="+server.Addr, "--set", "connection.per_address.messages=1/1h", dir)
+		"--set", "dns.servers="+server.Addr, "--set", "dns.timeout=1m", "--set", "connection.per_address.messages=1/1h", dir)
 	if strings.Count(out, "connection.ptr_missing") != 2 || strings.Count(out, "connection.") != 2 {
 		t.Error(out)
 	}

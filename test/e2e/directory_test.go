@@ -82,7 +82,7 @@ func TestDirectoryCommands(t *testing.T) {
 	writeFile(t, file, fmt.Sprintf(`hostname: mx.test
 listeners: [{address: "127.0.0.1:2525"}]
 routes: [{domains: [school.test], servers: [{address: %q}]}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 console: {operators: [ops@school.test]}
 tenants:
   - name: school

@@ -44,7 +44,7 @@ func TestCheckDNSLists(t *testing.T) {
 		"2.0.0.127.good.test. 60 IN A 127.0.0.2", "test.names.test. 60 IN A 127.0.0.2",
 		"*.all.test. 60 IN A 127.0.0.2", "*.quota.test. 60 IN A 127.255.255.254", "broken.test. SERVFAIL",
 	)
-	src := goodConfig(t, fmt.Sprintf(`dns: {servers: [%q]}
+	src := goodConfig(t, fmt.Sprintf(`dns: {servers: [%q], timeout: 1m}
 timeouts: {connect: 1s}
 dns_lists:
   - {name: good, zone: good.test, score: 5}
@@ -114,7 +114,7 @@ func TestPresetRefuses(t *testing.T) {
 hostname: mx.test
 listeners: [{address: "127.0.0.1:0"}]
 routes: [{domains: [y.test], servers: [{address: %%q}], tls: none}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 auth: {exempt: []}
 dns_lists: [{preset: spamhaus-zen, key: s3cr3t}]
 `, server.Addr))

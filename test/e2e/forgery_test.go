@@ -40,7 +40,7 @@ hostname: mx.test
 listeners: [{address: "127.0.0.1:0"}]
 routes: [{domains: [y.test, z.test, .y.test], servers: [{address: "127.0.0.1:9"}], tls: none}]
 auth: {exempt: [192.0.2.2/32]}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 `, server.Addr)
 	_, out, _ := command(t, conf, "check-config", "--connect", "-")
 	if strings.Count(out, "MX of") != 1 || !strings.Contains(out, "MX of y.test: warning: second.test [192.0.2.3] is neither") {

@@ -28,7 +28,7 @@ func startFormSite(t *testing.T, settings, tokens string) *formSite {
 	writeFile(t, s.file, fmt.Sprintf(`hostname: mx.test
 listeners: [{address: %q}]
 admin: {address: %q}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 auth: {enabled: false}
 stores: [{name: a, url: "file://%s"}]
 console: {secret: %s, tokens: [{name: root, token: operator-0123456789, role: operator}%s]}

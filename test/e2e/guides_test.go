@@ -107,7 +107,7 @@ func TestSmartHostGuides(t *testing.T) {
 	).Replace(guideBlocks(t, "outgoing.md", "### Add a relay listener by hand")[0])+fmt.Sprintf(`  routes: [{domains: ["*"], servers: [{address: %q}], tls: none}]
 hostname: out.test
 admin: {address: "127.0.0.1:0"}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 tenants: [{name: school}, {name: firm}]
 routes:
   - {domains: [school.test], tenant: school, servers: [{address: %[1]q}], tls: none}
@@ -163,7 +163,7 @@ func TestMXGuide(t *testing.T) {
 	var pods []*child
 	for _, host := range hosts {
 		pods = append(pods, runConfig(t, strings.Replace(baseConfig, `admin: {address: "127.0.0.1:0"}`+"\n", "", 1)+
-			fmt.Sprintf("dns: {servers: [%q]}\n", smtptest.StartDNS(t).Addr)+strings.Replace(blocks[0], "192.0.2.11:8025", host+":"+port, 1)))
+			fmt.Sprintf("dns: {servers: [%q], timeout: 1m}\n", smtptest.StartDNS(t).Addr)+strings.Replace(blocks[0], "192.0.2.11:8025", host+":"+port, 1)))
 	}
 	zone := strings.NewReplacer("192.0.2.11", hosts[0], "192.0.2.12", hosts[1], ":8025", ":"+port).Replace(blocks[2])
 	if strings.Contains(zone, "192.0.2.") {

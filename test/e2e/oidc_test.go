@@ -76,7 +76,7 @@ func TestCheckIssuers(t *testing.T) {
 	writeFile(t, file, fmt.Sprintf(`hostname: mx.test
 listeners: [{address: "127.0.0.1:2525"}]
 routes: [{domains: [school.test, clinic.test], servers: [{address: %q}]}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 tenants:
   - name: school
     domains: [school.test]

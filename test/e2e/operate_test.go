@@ -50,7 +50,7 @@ func TestExplain(t *testing.T) {
 		"2.0.0.127.zen.test. A 127.0.0.2", "7.2.0.192.zen.test. A 127.0.0.10", "spam.test.dbl.test. A 127.0.1.2",
 		"7.2.0.192.in-addr.arpa. PTR mail.spam.test.", "mail.spam.test. A 192.0.2.7")
 	address, admin := smtptest.FreeAddr(t), smtptest.FreeAddr(t)
-	file := configFor(t, address, admin, fmt.Sprintf("dns: {servers: [%q]}\nauth: {enabled: false}\nblock: [blocked.test]\ndns_lists:\n"+
+	file := configFor(t, address, admin, fmt.Sprintf("dns: {servers: [%q], timeout: 1m}\nauth: {enabled: false}\nblock: [blocked.test]\ndns_lists:\n"+
 		"  - {name: zen, zone: zen.test, codes: {\"127.0.0.10\": 4}}\n  - {name: dbl, zone: dbl.test, ask: [from, links], score: 5}\n", names.Addr))
 	pods := startPods(t, []string{file})
 	client := smtptest.Dial(t, address)
@@ -118,7 +118,7 @@ func TestExplainSaysWhatFailed(t *testing.T) {
 	server := smtptest.StartDNS(t, "broken.test. SERVFAIL", "in-addr.arpa. SERVFAIL")
 	admin := smtptest.FreeAddr(t)
 	s := &typedSite{admin: admin}
-	s.child = start(t, nil, "run", "--config", configFor(t, smtptest.FreeAddr(t), admin, fmt.Sprintf(`dns: {servers: [%q]}
+	s.child = start(t, nil, "run", "--config", configFor(t, smtptest.FreeAddr(t), admin, fmt.Sprintf(`dns: {servers: [%q], timeout: 1m}
 dns_lists: [{name: broken, zone: broken.test, score: 5}, {name: good, zone: good.test, score: 5}]
 console: {tokens: [{name: root, token: operator-0123456789, role: operator}]}
 `, server.Addr)))

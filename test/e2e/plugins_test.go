@@ -71,7 +71,7 @@ func TestPluginsInProgram(t *testing.T) {
 	writeFile(t, file, fmt.Sprintf(`hostname: mx.test
 listeners: [{address: %q}, {address: %q, name: out, relay: true}]
 admin: {address: %q}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 limits: {exempt: [127.0.0.0/8]}
 shutdown: {delay: 0s}
 routes: [{domains: ["*"], servers: [{address: %q}], tls: none}]
@@ -198,7 +198,7 @@ func BenchmarkPlugins(b *testing.B) {
 	var pids []int
 	for _, module := range []string{"", "command: " + buildCards(b), "wasm: " + buildCards(b, "GOOS=wasip1", "GOARCH=wasm")} {
 		address := smtptest.FreeAddr(b)
-		text := fmt.Sprintf("hostname: mx.test\nlisteners: [{address: %q}]\nadmin: {address: %q}\ndns: {servers: [%q]}\nlimits: {exempt: [127.0.0.0/8]}\n"+
+		text := fmt.Sprintf("hostname: mx.test\nlisteners: [{address: %q}]\nadmin: {address: %q}\ndns: {servers: [%q], timeout: 1m}\nlimits: {exempt: [127.0.0.0/8]}\n"+
 			"thresholds: {reject: 100}\nroutes: [{domains: [y.test], servers: [{address: %q}], tls: none}]\n",
 			address, smtptest.FreeAddr(b), smtptest.StartDNS(b).Addr, server.Addr())
 		if module != "" {

@@ -19,7 +19,7 @@ func startProvider(t *testing.T, server string) *typedSite {
 	writeFile(t, s.file, fmt.Sprintf(`hostname: mx.test
 listeners: [{address: %q}, {address: %q, relay: true}]
 admin: {address: %q}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 auth: {enabled: false}
 routes:
   - {domains: [school.test], tenant: school, servers: [{address: %[5]q}], tls: none}

@@ -18,7 +18,7 @@ func TestReportsThroughServers(t *testing.T) {
 	t.Parallel()
 	names := smtptest.StartDNS(t, `y.test. 60 IN TXT "v=spf1 ip4:127.0.0.1 -all"`, `news.test. 60 IN TXT "v=spf1 ip4:127.0.0.1 -all"`)
 	store := smtptest.StartPostfix(t, smtptest.PostfixOptions{})
-	members, files := clusterConfigs(t, 1, store.Addr, fmt.Sprintf("dns: {servers: [%q]}\nreports: {spam: spam@report.test}\n", names.Addr))
+	members, files := clusterConfigs(t, 1, store.Addr, fmt.Sprintf("dns: {servers: [%q], timeout: 1m}\nreports: {spam: spam@report.test}\n", names.Addr))
 	text, err := os.ReadFile(files[0])
 	if err != nil {
 		t.Fatal(err)

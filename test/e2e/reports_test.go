@@ -105,7 +105,7 @@ func TestReportByMail(t *testing.T) {
 	}
 	defer up.Close()
 	names := smtptest.StartDNS(t, `news.test. 60 IN TXT "v=spf1 ip4:127.0.0.1 -all"`, `y.test. 60 IN TXT "v=spf1 ip4:127.0.0.1 -all"`)
-	members, files := clusterConfigs(t, 1, up.Addr(), fixedSeed+fmt.Sprintf("dns: {servers: [%q]}\nreports: {spam: spam@report.test, ham: ham@report.test, traps: [old@y.test]}\n", names.Addr))
+	members, files := clusterConfigs(t, 1, up.Addr(), fixedSeed+fmt.Sprintf("dns: {servers: [%q], timeout: 1m}\nreports: {spam: spam@report.test, ham: ham@report.test, traps: [old@y.test]}\n", names.Addr))
 	text, err := os.ReadFile(files[0])
 	if err != nil {
 		t.Fatal(err)

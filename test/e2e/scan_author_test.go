@@ -17,7 +17,7 @@ func TestScanComparesListsWithFrom(t *testing.T) {
 hostname: mx.test
 listeners: [{name: mx, address: "127.0.0.1:2525"}]
 routes: [{name: y, domains: [y.test], servers: [{address: "127.0.0.1:1"}]}]
-dns: {servers: ["` + server.Addr + `"]}
+dns: {servers: ["` + server.Addr + `"], timeout: 1m}
 allow: [news@shop.test, bank.test]
 block: [deals@ads.test, talk@service.test]
 user_rules: [{name: early, when: 'from startsWith "listed"', score: 30}]

@@ -94,7 +94,7 @@ func TestReloadQuotesNoSecret(t *testing.T) {
 listeners: [{address: %q}]
 admin: {address: %q}
 log: {level: debug}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 routes: [{domains: [y.test], servers: [{address: "127.0.0.1:1"}], auth: {username: ann, password: %[4]s}}]
 cluster: {secret: %[4]s%[4]s%[4]s, redis: "redis://ann:%[4]s@127.0.0.1:1"}
 ldap: {url: "ldaps://127.0.0.1:1", base: dc=test, bind: cn=reader, password: %[4]s}

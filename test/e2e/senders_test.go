@@ -30,7 +30,7 @@ func (g *together) authenticate(settings string, records ...string) (restore fun
 		}
 		before = append(before, string(text))
 		reload(pod, strings.Replace(before[pod], "auth: {enabled: false",
-			fmt.Sprintf("%sdns: {servers: [%q]}\nlearned: {known_after: 0s}\nauth: {enabled: true", settings, names.Addr), 1))
+			fmt.Sprintf("%sdns: {servers: [%q], timeout: 1m}\nlearned: {known_after: 0s}\nauth: {enabled: true", settings, names.Addr), 1))
 	}
 	return func() {
 		for pod, text := range before {

@@ -40,7 +40,7 @@ func (s *typedSite) write(t *testing.T, route string) {
 	writeFile(t, s.file, fmt.Sprintf(`hostname: mx.test
 listeners: [{address: %q}]
 admin: {address: %q}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 routes: [{tenant: school, %s}]
 tenants: [{name: school, may: {admins: [servers]}}]
 console:

@@ -103,7 +103,7 @@ func TestPoliciesThatDoNotFit(t *testing.T) {
 	const host, token = "mx.test. 60 IN A 127.0.0.1", "operator-0123456789"
 	names := smtptest.StartDNS(t, host, "_25._tcp.mx.test. 60 IN TLSA 3 1 1 "+strings.Repeat("ab", 32),
 		`_mta-sts.y.test. 60 IN TXT "v=STSv1; id=1"`, "mta-sts.y.test. 60 IN A 127.0.0.1")
-	members, files := clusterConfigs(t, 1, startHeld(t).Addr(), fmt.Sprintf(`dns: {servers: [%q]}
+	members, files := clusterConfigs(t, 1, startHeld(t).Addr(), fmt.Sprintf(`dns: {servers: [%q], timeout: 1m}
 relay: {private_networks: [127.0.0.1/32], ports: {https: %s}}
 console: {tokens: [{name: root, token: %s, role: operator}]}
 shutdown: {delay: 0}

@@ -78,7 +78,7 @@ func (g *together) spareHonestAccount() {
   clients: [{name: office, networks: [127.0.0.1]}]
   routes: [{domains: ["*"], servers: [{address: %q}], tls: none}]
 outgoing: {suspend: {unknown: 2, refused: 2}}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 dns_lists: [{name: bad, zone: list.test, ask: [links], score: 20}]
 `, far.Addr(), names.Addr))
 

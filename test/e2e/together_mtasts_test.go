@@ -34,7 +34,7 @@ func (g *together) shareMTASTS() {
 	writeFile(t, roots, string(smtptest.TheCA().PEM()))
 	writeFile(t, file, strings.NewReplacer("listeners: [", fmt.Sprintf("listeners: [{address: %q, name: relay, relay: true}, ", listener),
 		"{domains: [y.test],", "{domains: [y.test], tenant: school,").Replace(string(usual))+fmt.Sprintf(`tenants: [{name: school}]
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 relay:
   clients: [{name: school-mail, tenant: school, networks: [127.0.0.1/32]}]
   private_networks: [127.0.0.1/32]

@@ -49,7 +49,10 @@ var (
 func (p Program) StartHost(t testing.TB, src config.Source, flags ...string) *Host {
 	t.Helper()
 	h, ended := &Host{T: t}, make(chan struct{})
-	args := []string{"run", "--config", src.File, "--set", "shutdown.delay=0s", "--set", "log.format=json", "--set", "dns.servers=" + smtptest.StartDNS(t).Addr}
+	args := []string{
+		"run", "--config", src.File, "--set", "shutdown.delay=0s", "--set", "log.format=json",
+		"--set", "dns.servers=" + smtptest.StartDNS(t).Addr, "--set", "dns.timeout=1m",
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
 		defer close(ended)

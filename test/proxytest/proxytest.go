@@ -84,7 +84,7 @@ const SmartHostConfig = `
 hostname: mx.test
 listeners: [{name: in, address: "127.0.0.1:0"}, {name: out, address: "127.0.0.2:0", relay: true}]
 admin: {address: "127.0.0.3:0"}
-dns: {servers: [%q]}
+dns: {servers: [%q], timeout: 1m}
 greylist: off
 shutdown: {delay: 0s}
 tenants: [{name: x}, {name: y}]

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"sluice/config"
 	"sluice/daemon/assemble"
@@ -57,7 +58,7 @@ func newHost(t *testing.T) *fakeHost {
 	h := &fakeHost{t: t, names: smtptest.StartDNS(t, "y.test. 60 IN MX 10 mx.y.test.", "mx.y.test. 60 IN A 192.0.2.1", "far.y.test. 60 IN A 127.0.0.1")}
 	h.Host = Host{
 		Root: t.TempDir(), IsRoot: true, Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")},
-		DNS: dns.Settings{Servers: []string{h.names.Addr}}, PostfixPort: 10025, Run: h.run,
+		DNS: dns.Settings{Servers: []string{h.names.Addr}, Timeout: time.Minute}, PostfixPort: 10025, Run: h.run,
 		MakeTLSKey: tlsKeys.deal(), MakeDKIMKey: dkimKeys.deal(),
 		TryPort: func(address string) error {
 			if slices.Contains(h.taken, address) {
