@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"sync"
+
+	"sluice/internal/pace"
 )
 
 const (
@@ -46,7 +48,7 @@ func (b *backlog) remove(size int) {
 // answer waits for the turn of a call that was added, has p answer it, and removes it.
 func (b *backlog) answer(ctx context.Context, p *Peer, call message) (reply message) {
 	defer b.remove(len(call.body))
-	ctx, cancel := context.WithTimeout(ctx, callTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(callTime))
 	defer cancel()
 	select {
 	case b.busy <- struct{}{}:

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"sluice/internal/pace"
 )
 
 // callTime is how long another pod may take to answer a call: 2 s.
@@ -26,7 +28,7 @@ func (p *Peer) Call(ctx context.Context, kind byte, body []byte, to ...string) i
 		body := slices.Clone(body) // a slow pod's stream may still send it after we return
 		var asking sync.WaitGroup
 		defer asking.Wait()
-		ctx, cancel := context.WithTimeout(ctx, callTime)
+		ctx, cancel := context.WithTimeout(ctx, pace.Limit(callTime))
 		defer cancel()
 		type answer struct {
 			from Member

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"time"
+
+	"sluice/internal/pace"
 )
 
 // greylistLife is how long a triplet is remembered after it was first seen: 36 h. A sender
@@ -43,7 +45,7 @@ func (p *Peer) FirstSeen(ctx context.Context, triplet []byte) (age time.Duration
 	}
 	number := p.publish(p.tables.greylist.encode(nil, key, f, now))
 	if !known {
-		p.awaitOthers(ctx, number, confirmTime, false)
+		p.awaitOthers(ctx, number, pace.Limit(confirmTime), false)
 	}
 	return now.since(f.at), known
 }

@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"net"
+
+	"sluice/internal/pace"
 )
 
 // During an upgrade, two processes of one pod run side by side for a while. They share their
@@ -30,7 +32,7 @@ func (p *Peer) serveAttached(s *stream) {
 func (p *Peer) Flush() {
 	p.pending.flush()
 	engineOf(p).flush()
-	p.nodes.await(context.Background(), p.ring.lastNumber(), drainTime, true)
+	p.nodes.await(context.Background(), p.ring.lastNumber(), pace.Limit(drainTime), true)
 }
 
 // Secrets returns the secrets in use. The process that takes over needs them to find entries: if

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/daemon/site"
+	"sluice/internal/pace"
 	"sluice/policy/problem"
 	"sluice/tracking/flow/lasthour"
 )
@@ -59,7 +60,7 @@ func (l *latestProblems) listAt(now time.Time) []problem.Problem {
 			l.all.Store(&own.Problems)
 			l.hour.Store(&hour)
 		}
-		wait, done := context.WithTimeout(context.Background(), latestWait)
+		wait, done := context.WithTimeout(context.Background(), pace.Limit(latestWait))
 		l.asked, l.answered = now, wait.Done()
 		l.asking.Go(func() {
 			defer done()

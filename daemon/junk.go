@@ -10,6 +10,7 @@ import (
 
 	"sluice/console/backend"
 	"sluice/daemon/site"
+	"sluice/internal/pace"
 	"sluice/policy"
 	"sluice/policy/mailaddr"
 	"sluice/stream/mime"
@@ -59,7 +60,7 @@ func (rp *reporting) listRecipients(ctx context.Context, id string) (all []strin
 	if id == "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, envelopeWait)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(envelopeWait))
 	defer cancel()
 	if o, _ := rp.history.Get(ctx, id, policy.Everybody); o != nil {
 		for _, to := range o.To {

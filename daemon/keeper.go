@@ -101,7 +101,7 @@ func (k *keeper) run(ctx context.Context, began time.Time, takesOver bool) {
 	}
 	wait, learned := restoreWait, k.pod.Remembers() > time.Since(began)+time.Second
 	if learned {
-		wait = restoreGlance
+		wait = pace.Limit(restoreGlance)
 	}
 	k.inherited.Store(learned || takesOver)
 	k.deadline.Store(new(time.Now().Add(wait)))

@@ -14,6 +14,7 @@ import (
 
 	"sluice/daemon/site"
 	"sluice/filter/linklist"
+	"sluice/internal/pace"
 	"sluice/policy/problem"
 )
 
@@ -24,7 +25,7 @@ func openLinkLists(log *slog.Logger) (*linklist.Set, service) {
 	lists := &linklist.Set{Log: log}
 	return lists, service{
 		apply: func(next *site.State) {
-			ctx, cancel := context.WithTimeout(context.Background(), linkListWait)
+			ctx, cancel := context.WithTimeout(context.Background(), pace.Limit(linkListWait))
 			defer cancel()
 			lists.Follow(ctx, next.Config.LinkListSettings)
 		},

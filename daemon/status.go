@@ -18,6 +18,7 @@ import (
 	"sluice/console/backend"
 	"sluice/daemon/site"
 	"sluice/filter/learning"
+	"sluice/internal/pace"
 	"sluice/policy/problem"
 	"sluice/tracking/flow/lasthour"
 )
@@ -48,7 +49,7 @@ func (r *report) waitFor(person time.Duration) time.Duration {
 	if r.isTimed {
 		return timedWait
 	}
-	return person
+	return pace.Limit(person)
 }
 
 // report fills in the report of this pod.

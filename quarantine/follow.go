@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"sluice/internal/pace"
 	"sluice/policy"
 	"sluice/quarantine/vault"
 	"sluice/tracking"
@@ -77,7 +78,7 @@ func endsRetries(o *tracking.Outcome) bool {
 // followAll returns the rows of a page without those that the vault has taken over. A request stays until it is answered
 // there. Each row costs a search, so only those are followed that promise a delivery or are likely to have moved.
 func (d *Desk) followAll(ctx context.Context, rows []Held) []Held {
-	ctx, cancel := context.WithTimeout(ctx, followTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(followTime))
 	defer cancel()
 	kept := rows[:0]
 	for _, h := range rows {

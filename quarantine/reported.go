@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"sluice/internal/pace"
 	"sluice/quarantine/vault"
 	"sluice/tracking/explain"
 )
@@ -39,7 +40,7 @@ func (d *Desk) warnOfReports(ctx context.Context, a allowance, lists ...[]Held) 
 	if len(asked) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, a.wait)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(a.wait))
 	defer cancel()
 	for i, isCopy := range d.Copies.FindReportedCopies(ctx, asked, a.requests) {
 		if h := rows[i]; isCopy {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"sluice/internal/pace"
 )
 
 // The stores are counted for up to countTime, 2 s, and only if at most maxCounted objects have to be read: 100. That is
@@ -64,7 +66,7 @@ func (r *Result) addShown(a *answer) {
 // memory. whole is false if some may be missing.
 func (a *Archive) count(ctx context.Context, asked *matcher, since time.Time, searched []int64, c *Config) (_ *answer, whole bool) {
 	a.prepare()
-	ctx, cancel := context.WithTimeout(ctx, countTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(countTime))
 	defer cancel()
 	m := *asked
 	m.since, m.before = max(m.since, c.oldest(), since.UnixMilli()), &position{} // nothing is older, so nothing is kept for a page

@@ -10,6 +10,7 @@ import (
 
 	"sluice/cluster/store"
 	"sluice/cluster/store/sealed"
+	"sluice/internal/pace"
 )
 
 const (
@@ -110,7 +111,7 @@ func (a *Archive) dropListing(f folder) {
 // listFolder returns the objects that have the outcomes of a folder, and the stores that failed. For
 // held mail these include objects of version 1 that no pod has indexed yet.
 func listFolder(ctx context.Context, set sealed.Objects, f folder) (needed []object, failed []string) {
-	ctx, cancel := context.WithTimeout(ctx, listTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(listTime))
 	defer cancel()
 	all, old, errs := listWithOld(ctx, set, f)
 	for _, failure := range slices.Concat(store.Failed(errs[0]), store.Failed(errs[1])) {

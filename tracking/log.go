@@ -14,6 +14,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/cluster/numbering"
+	"sluice/internal/pace"
 )
 
 // Pods are the other pods. A *cluster.Peer implements it.
@@ -151,7 +152,7 @@ func (l *Log) ask(ctx context.Context, kind byte, question any, own func(context
 		if err != nil {
 			body = nil // a number or time that JSON does not have: no pod can answer
 		}
-		ctx, cancel := context.WithTimeout(ctx, podTime)
+		ctx, cancel := context.WithTimeout(ctx, pace.Limit(podTime))
 		defer cancel()
 		mine := make(chan []byte, 1) // room for it if the caller stops reading
 		go func() {

@@ -13,6 +13,7 @@ import (
 	"sluice/cluster/store"
 	"sluice/cluster/store/sealed"
 	"sluice/cluster/store/storemark"
+	"sluice/internal/pace"
 	"sluice/mail/sessionid"
 )
 
@@ -62,7 +63,7 @@ func (a *Archive) search(ctx context.Context, m *matcher, found *page, searched 
 		return nil, false // a transaction has only one outcome
 	}
 	a.prepare()
-	ctx, cancel := context.WithTimeout(ctx, archiveTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(archiveTime))
 	defer cancel()
 	s := &storeSearch{
 		finder: newFinder(m), archive: a, series: m.series, config: c, began: c.Now(), loads: loadsAtOnce, hasMail: len(found.mail) > 0,

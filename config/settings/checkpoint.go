@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"sluice/internal/pace"
 )
 
 const (
@@ -187,7 +189,7 @@ func (j *journal) lacksChanges(checkpoint version, there []version) (lacks bool)
 }
 
 func (j *journal) putPiece(ctx context.Context, name string, content []byte) error {
-	ctx, cancel := context.WithTimeout(ctx, saveTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(saveTime))
 	defer cancel()
 	return j.noteWrite(j.objects.Put(ctx, name, content, 1))
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"sluice/config/tenant/factor"
+	"sluice/internal/pace"
 )
 
 const (
@@ -71,7 +72,7 @@ func (p People) AddAttempt(ctx context.Context, id string, a factor.Attempt) err
 
 // CatchUp implements factor.Ledger. It reads at least half of the stores, of which one has each attempt.
 func (p People) CatchUp(ctx context.Context) (failed error) {
-	ctx, cancel := context.WithTimeout(ctx, saveTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(saveTime))
 	defer cancel()
 	results := make(chan error, len(p.journals)) // room for all: a late one can still exit
 	for _, j := range p.journals {

@@ -108,7 +108,7 @@ type savingStore struct {
 
 func (s savingStore) Put(ctx context.Context, name string, object []byte) error {
 	defer s.journal.book.saving.add(-1)
-	ctx, cancel := context.WithTimeout(ctx, saveTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(saveTime))
 	defer cancel()
 	err := s.journal.noteWrite(s.Store.Put(ctx, name, object))
 	s.journal.note(err)

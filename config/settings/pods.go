@@ -81,7 +81,7 @@ func (b *Book) tellPods(records batch) {
 	b.mu.Lock()
 	b.round = nil // later changes go into the next one
 	b.mu.Unlock()
-	late := b.tell(tellTime, r.records)
+	late := b.tell(pace.Limit(tellTime), r.records)
 	<-b.rounds
 	close(r.told)
 	if len(late) > 0 {

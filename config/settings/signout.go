@@ -7,6 +7,7 @@ import (
 	"time"
 
 	lists "sluice/config/tenant/mailboxes"
+	"sluice/internal/pace"
 	"sluice/policy"
 	"sluice/policy/tenure"
 )
@@ -59,7 +60,7 @@ func (b *Book) EndSession(ctx context.Context, id string, life time.Duration) {
 	records := encode(changes, "", v)
 	b.take(records)
 	b.tellPods(records)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endWait)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pace.Limit(endWait))
 	defer cancel()
 	_ = b.save(ctx, v, records, 1) // else a checkpoint will have it
 }

@@ -21,6 +21,7 @@ import (
 	"sluice/filter/reports"
 	"sluice/filter/reputation"
 	"sluice/filter/sender"
+	"sluice/internal/pace"
 	"sluice/internal/pemfile"
 	"sluice/mail/dns"
 	"sluice/mail/unpack"
@@ -122,7 +123,7 @@ func (b *builder) buildConnection() []filter.Entry {
 	}
 	return []filter.Entry{connection.New(connection.Settings{
 		Hostname: string(b.Hostname), Resolver: b.Resolver, Exempt: b.Auth.Exempt,
-		Timeout:    min(b.DNS.Timeout, connection.DefaultTimeout),
+		Timeout:    min(b.DNS.Timeout, pace.Limit(connection.DefaultTimeout)),
 		PerAddress: rates(&b.Connection.PerAddress), PerNet: rates(&b.Connection.PerNet), Unlimited: b.Limits.Exempt,
 	}).Entry()}
 }

@@ -15,6 +15,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"sluice/internal/pace"
 )
 
 const (
@@ -136,7 +138,7 @@ var lookupSystem = func(ctx context.Context, host string) ([]netip.Addr, error) 
 // resolve returns the addresses of a host, or those that it had last.
 func (w *Webhook) resolve(ctx context.Context, host string, now time.Time) []netip.Addr {
 	ask := func(lookup func(context.Context, string) ([]netip.Addr, error)) []netip.Addr {
-		ctx, cancel := context.WithTimeout(ctx, lookupWait)
+		ctx, cancel := context.WithTimeout(ctx, pace.Limit(lookupWait))
 		defer cancel()
 		found, _ := lookup(ctx, host) // the error would name the host
 		return found

@@ -12,6 +12,7 @@ import (
 	"sluice/config/settings"
 	"sluice/config/tenant/mailboxes"
 	"sluice/console/backend"
+	"sluice/internal/pace"
 	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/stream"
@@ -155,7 +156,7 @@ func (t mailboxTest) findDelivered(ctx context.Context) (people []policy.Mailbox
 	var found []policy.Mailbox
 	began := time.Now()
 	query := tracking.Query{Owners: []string{t.Owner}, Verdict: string(tracking.Delivered), Since: began.Add(-knownFor), Limit: knownPage}
-	for len(found) == 0 && time.Since(began) < probeWait { // outgoing mail can fill whole pages
+	for len(found) == 0 && time.Since(began) < pace.Limit(probeWait) { // outgoing mail can fill whole pages
 		result, _ := t.site.Parts.SearchMail(ctx, query) // it fails only if the request has ended
 		found = t.listRecipients(result.Mail)
 		query.Next = result.Next

@@ -15,6 +15,7 @@ import (
 	"sluice/config/settings"
 	"sluice/console/backend"
 	"sluice/internal/conn"
+	"sluice/internal/pace"
 	"sluice/mail/bounce"
 	"sluice/mail/dnsname"
 	"sluice/mail/wire"
@@ -176,7 +177,7 @@ func (s *Site) askSparingly(ctx context.Context, series *stream.Inquiry, p probe
 // limitProbes cancels a context after probeWait. A deadline would mark a slow server as silent, and mail would avoid it.
 func limitProbes(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
-	time.AfterFunc(probeWait, cancel)
+	time.AfterFunc(pace.Limit(probeWait), cancel)
 	return ctx, cancel
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"sluice/filter"
+	"sluice/internal/pace"
 	"sluice/stream/mime"
 )
 
@@ -24,7 +25,7 @@ type locator struct {
 // locate returns the infected file in a complete message, or nil if it finds none in time. Call it
 // after all other scans, as it may cancel the ballot's context.
 func (b *ballot) locate(message *Content) *filter.Part {
-	defer time.AfterFunc(locateWait, func() { b.cancel(errDeadline) }).Stop()
+	defer time.AfterFunc(pace.Limit(locateWait), func() { b.cancel(errDeadline) }).Stop()
 	l := locator{ballot: b, ledger: newLedger(&b.module.memory)}
 	p := mime.Parser{Sink: &l}
 	for l.found == nil {

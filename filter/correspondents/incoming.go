@@ -8,6 +8,7 @@ import (
 	"sluice/filter"
 	"sluice/filter/sender"
 	"sluice/filter/visible"
+	"sluice/internal/pace"
 	"sluice/mail/wire"
 	"sluice/policy"
 	"sluice/policy/catalog"
@@ -151,7 +152,7 @@ func FindWritten(r *filter.Run, from sender.Sender) Written {
 	}
 	wrote := b.hasEach(wroteToName, len(mailboxes), func(i int) string { return mailboxes[i] }, name, "")
 	for i, mailbox := range mailboxes {
-		if wrote(i) && (time.Since(start) > lookUpTime || hasID(sentID, mailbox, name) || // 0.6.0 notes no ownID
+		if wrote(i) && (time.Since(start) > pace.Limit(lookUpTime) || hasID(sentID, mailbox, name) || // 0.6.0 notes no ownID
 			!from.Forged && b.has(wroteToAddress, mailbox, name, withoutDetail(from.Author))) {
 			return Yes
 		}
@@ -201,7 +202,7 @@ func (a *arrival) eachCorrespondent(from sender.Placing, found func(i int, known
 	mailboxAt := func(i int) string { return b.mailboxOf(all[i].To.Local(), all[i].To.Domain()) }
 	wrote := b.hasEach(wroteToName, len(all), mailboxAt, from.Name, "")
 	for i := range all {
-		if time.Since(start) > lookUpTime {
+		if time.Since(start) > pace.Limit(lookUpTime) {
 			return
 		}
 		if !wrote(i) {
@@ -243,7 +244,7 @@ func (b *Book) Expects(e *filter.Envelope, to []filter.Waiting, ch *filter.Chann
 	}
 	mailboxAt := func(i int) string { return b.mailboxOf(to[i].To.Local(), to[i].To.Domain()) }
 	wrote := b.hasEach(wroteToAddress, len(to), mailboxAt, name, withoutDetail(address))
-	for i := 0; i < len(to) && time.Since(start) <= lookUpTime; i++ {
+	for i := 0; i < len(to) && time.Since(start) <= pace.Limit(lookUpTime); i++ {
 		found[i] = wrote(i) && b.Known.Standing(to[i].Tenant(), name) != sender.Reported
 	}
 	return found

@@ -20,6 +20,7 @@ import (
 
 	"sluice/filter"
 	identify "sluice/filter/sender"
+	"sluice/internal/pace"
 	"sluice/policy"
 	"sluice/policy/catalog"
 )
@@ -73,7 +74,7 @@ const deadline = 2 * time.Second
 
 // Entry returns the module's entry in a chain. Its failures do not hold up mail.
 func (m Module) Entry() filter.Entry {
-	return filter.Entry{Module: m, Deadline: deadline, OnFailure: policy.Open}
+	return filter.Entry{Module: m, Deadline: pace.Limit(deadline), OnFailure: policy.Open}
 }
 
 // young is the age below which a memory lacks most regular senders: 1 day. Until then only doubtful

@@ -21,6 +21,7 @@ import (
 	"sluice/filter/internal/stage"
 	"sluice/filter/sender"
 	"sluice/filter/sites"
+	"sluice/internal/pace"
 	"sluice/policy"
 	"sluice/policy/catalog"
 )
@@ -75,7 +76,7 @@ const deadline = 2 * time.Second
 
 // Entry returns the module's entry in a chain. Its failures do not hold up mail.
 func (m Module) Entry() filter.Entry {
-	return filter.Entry{Module: staged{m}, Deadline: deadline, OnFailure: policy.Open}
+	return filter.Entry{Module: staged{m}, Deadline: pace.Limit(deadline), OnFailure: policy.Open}
 }
 
 // IsPrompt reports whether there is nothing to look up about a session.

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"filippo.io/age"
+
+	"sluice/internal/pace"
 )
 
 const (
@@ -138,7 +140,7 @@ func (w *Writer) awaitPiece(piece *change) error {
 		select {
 		case <-piece.decided:
 			return piece.err
-		case <-time.After(copyWait):
+		case <-time.After(pace.Limit(copyWait)):
 			w.hurried = true
 		}
 	}
@@ -399,7 +401,7 @@ func (w *Writer) storeCopy(ctx context.Context, drafts []draft) error {
 		case err := <-done:
 			return err
 		case <-ctx.Done():
-		case <-time.After(copyWait):
+		case <-time.After(pace.Limit(copyWait)):
 		}
 	}
 	cost := int64(0)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/config/settings"
+	"sluice/internal/pace"
 	"sluice/policy"
 )
 
@@ -81,7 +82,7 @@ const (
 // FindGaps returns who still gets mail that these blocks match, and why. It tells only of owners that sees accepts.
 // aliases returns addresses of an owner that may stand for other mailboxes; it may be nil.
 func (a Adviser) FindGaps(ctx context.Context, blocks []Block, sees func(owner string) bool, aliases func(owner string) []string) Gaps {
-	ctx, cancel := context.WithTimeout(ctx, gapsTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(gapsTime))
 	defer cancel()
 	s := &gapSearch{Adviser: a, ctx: ctx, found: map[Gap]bool{}, closings: map[Gap]Closing{}}
 	byOwner := map[string][]parsedBlock{}

@@ -11,6 +11,7 @@ import (
 	"sluice/cluster/numbering"
 	"sluice/cluster/store"
 	"sluice/cluster/store/sealed"
+	"sluice/internal/pace"
 )
 
 const (
@@ -113,7 +114,7 @@ func (r *reading) noteError(err error) {
 }
 
 func (r *reading) list(ctx context.Context) listing {
-	ctx, cancel := context.WithTimeout(ctx, listTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(listTime))
 	defer cancel()
 	names, err := r.objects.List(ctx, folder, "")
 	r.noteError(err)

@@ -125,7 +125,7 @@ func (s *Store) follow(ctx context.Context) {
 // Leave renews the marks of folders. A backup that is put back then differs in its mark, also for a program that
 // copies only what has changed.
 func (set *Set) Leave() {
-	ctx, cancel := context.WithTimeout(context.Background(), leaveTime)
+	ctx, cancel := context.WithTimeout(context.Background(), pace.Limit(leaveTime))
 	defer cancel()
 	for _, s := range set.stores {
 		if s.folder != nil {

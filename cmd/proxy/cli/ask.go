@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"sluice/config"
+	"sluice/internal/pace"
 )
 
 // adminFlags are the flags that say at which address the running process answers commands.
@@ -82,7 +83,7 @@ func (f adminFlags) ask(a *app, method, path string, values url.Values, content 
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(a.ctx, cmp.Or(f.wait, adminWait))
+	ctx, cancel := context.WithTimeout(a.ctx, cmp.Or(f.wait, pace.Limit(adminWait)))
 	defer cancel()
 	if len(values) > 0 {
 		path += "?" + values.Encode()

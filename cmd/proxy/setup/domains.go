@@ -14,6 +14,7 @@ import (
 
 	"sluice/daemon/assemble"
 	"sluice/filter"
+	"sluice/internal/pace"
 )
 
 const (
@@ -69,7 +70,7 @@ func (p *Plan) checkDomains(ctx context.Context) {
 }
 
 func (p *Plan) lookUpDomains(ctx context.Context, exempt []netip.Prefix) []domainFacts {
-	ctx, cancel := context.WithTimeout(ctx, domainsTimeout)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(domainsTimeout))
 	defer cancel()
 	found := make([]domainFacts, len(p.domains))
 	var asking errgroup.Group

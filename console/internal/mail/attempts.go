@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"sluice/console/internal/web"
+	"sluice/internal/pace"
 	"sluice/tracking"
 	"sluice/tracking/retries"
 )
@@ -144,7 +145,7 @@ func (c *Pages) addArrivals(q *web.Call, mail []Message, known []tracking.Outcom
 		}
 	}
 	if query.IDs != nil {
-		ctx, cancel := context.WithTimeout(q.Context(), othersTime)
+		ctx, cancel := context.WithTimeout(q.Context(), pace.Limit(othersTime))
 		defer cancel()
 		found, _ := c.Mail.Search(ctx, query) // the rows are true without it
 		for i := range found.Mail {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sluice/console/internal/web"
+	"sluice/internal/pace"
 	"sluice/policy"
 	"sluice/tracking"
 	"sluice/tracking/retries"
@@ -40,7 +41,7 @@ const (
 
 // findCourse returns the course of an outcome's message. The story is true without it, so it has no error.
 func (c *Pages) findCourse(q *web.Call, o *tracking.Outcome) (k course) {
-	ctx, cancel := context.WithTimeout(q.Context(), 2*othersTime)
+	ctx, cancel := context.WithTimeout(q.Context(), pace.Limit(2*othersTime))
 	defer cancel()
 	query := tracking.Query{Owners: c.rights.OwnersOf(q.Who), Attempts: true, IDs: []string{o.ID}, Limit: web.MaxRows}
 	query.Since, query.Until = o.Time.Add(-storyReach), o.Time.Add(storyReach)

@@ -8,6 +8,7 @@ import (
 
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
+	"sluice/internal/pace"
 	"sluice/policy"
 	"sluice/policy/catalog"
 	"sluice/quarantine"
@@ -94,7 +95,7 @@ func (c *Pages) addEntries(q *web.Call, m *messageView) {
 }
 
 func (c *Pages) addOthers(q *web.Call, m *messageView) {
-	ctx, cancel := context.WithTimeout(q.Context(), othersTime)
+	ctx, cancel := context.WithTimeout(q.Context(), pace.Limit(othersTime))
 	defer cancel()
 	found, err := c.Mail.Search(ctx, tracking.Query{Owners: c.rights.OwnersOf(q.Who), From: m.nameSender(), Since: c.setup.Now().AddDate(0, 0, -closeDays), Limit: 20})
 	seen := map[string]bool{m.ID: true, m.outcome.Hold: m.outcome.Hold != ""}

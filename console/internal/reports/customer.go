@@ -11,6 +11,7 @@ import (
 	"sluice/filter/reports/origin"
 	"sluice/filter/sender"
 	"sluice/filter/sites"
+	"sluice/internal/pace"
 	"sluice/policy"
 	"sluice/policy/catalog"
 	"sluice/tracking"
@@ -39,7 +40,7 @@ func (c *Pages) FindCustomers(q *web.Call, mail ...*tracking.Outcome) map[string
 	for _, o := range mail {
 		ids = append(ids, cmp.Or(o.Arrival(), o.ID))
 	}
-	ctx, cancel := context.WithTimeout(q.Context(), customersTime)
+	ctx, cancel := context.WithTimeout(q.Context(), pace.Limit(customersTime))
 	defer cancel()
 	origins, found, known := desk.FindOrigins(ctx, ids, customersRequests), map[string]Customer{}, map[[2]string]bool{}
 	for i, o := range mail {

@@ -6,6 +6,7 @@ import (
 
 	"sluice/console/internal/web"
 	"sluice/filter/reports/reported"
+	"sluice/internal/pace"
 )
 
 // A titledReport is a report with the subject of its message. A report stores none.
@@ -16,7 +17,7 @@ type titledReport struct {
 
 // addSubjects looks up the subjects that the visitor may see. whole is false if some may be missing.
 func (c *Pages) addSubjects(q *web.Call, reports ...*reported.Record) (all []titledReport, whole bool) {
-	ctx, cancel := context.WithTimeout(q.Context(), web.SubjectTime)
+	ctx, cancel := context.WithTimeout(q.Context(), pace.Limit(web.SubjectTime))
 	defer cancel()
 	var ids []string
 	for _, r := range reports {

@@ -9,6 +9,7 @@ import (
 	"sluice/console/backend"
 	"sluice/console/internal/heldmail"
 	"sluice/console/internal/web"
+	"sluice/internal/pace"
 )
 
 // mostLookups is how many look-ups of subjects one request runs at a time: 8.
@@ -55,7 +56,7 @@ func findShelf(id string) *heldmail.Shelf {
 
 // addSubjects gives changes the subjects that p would see in the lists of mail. It reports whether none may be missing.
 func (c *Pages) addSubjects(ctx context.Context, p *web.Person, changes []change) (whole bool) {
-	ctx, cancel := context.WithTimeout(ctx, web.SubjectTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(web.SubjectTime))
 	defer cancel()
 	ids := map[reference][]string{} // what one look-up finds, by what they have in common
 	for _, change := range changes {

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"sluice/internal/pace"
 	"sluice/tracking/stats"
 )
 
@@ -72,7 +73,7 @@ func (r *countReader) read(counter *stats.Counter, now func() time.Time) *recent
 // begin starts a reading. The caller has the lock.
 func (r *countReader) begin(counter *stats.Counter, first time.Time, now func() time.Time) {
 	ctx, abort := context.WithCancel(context.Background())
-	patience, end := context.WithTimeout(ctx, countWait)
+	patience, end := context.WithTimeout(ctx, pace.Limit(countWait))
 	r.patience, r.abort = patience, abort
 	r.running.Go(func() {
 		defer abort()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sluice/config/settings"
+	"sluice/internal/pace"
 	"sluice/policy"
 	"sluice/quarantine"
 	"sluice/tracking"
@@ -141,7 +142,7 @@ func (c *Gate) CheckHeldBlocks(q *Call, made ...HeldBlock) *AfterBlock {
 		}
 	}
 	query.Since = query.Since.Add(-time.Hour) // the history has the time at which the session began
-	ctx, cancel := context.WithTimeout(q.Context(), time.Second)
+	ctx, cancel := context.WithTimeout(q.Context(), pace.Limit(time.Second))
 	defer cancel()
 	found, _ := c.conf.Mail.Search(ctx, query)
 	known := found.Mail
@@ -162,7 +163,7 @@ const mostSought = 10
 
 // checkTypedBlocks is checkBlocks for entries that no message has led to. It looks for their senders' latest mail.
 func (c *Gate) checkTypedBlocks(q *Call, owner string, entries []string) *AfterBlock {
-	ctx, cancel := context.WithTimeout(q.Context(), time.Second)
+	ctx, cancel := context.WithTimeout(q.Context(), pace.Limit(time.Second))
 	defer cancel()
 	var blocks []remedy.Block
 	for i, entry := range entries[:min(len(entries), remedy.MostBlocks+1)] {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sluice/config/settings"
+	"sluice/internal/pace"
 	"sluice/policy"
 	"sluice/tracking/remedy"
 )
@@ -155,7 +156,7 @@ func (c *Gate) NoteOfTyped(q *Call, owner string, add, remove Listing) *Note {
 	if len(add.Allow) != 1 || q.JSON {
 		return c.Saved(q, n)
 	}
-	ctx, cancel := context.WithTimeout(q.Context(), time.Second)
+	ctx, cancel := context.WithTimeout(q.Context(), pace.Limit(time.Second))
 	defer cancel()
 	adviser := c.conf.Site.Adviser()
 	for _, o := range c.findLatest(ctx, q.Who, add.Allow[0]) {

@@ -166,7 +166,7 @@ func (a *Archive) listLacking(ctx context.Context, ids []string) (lacking []stri
 	}
 	lacking = byHour[""]
 	delete(byHour, "")
-	ctx, cancel := context.WithTimeout(ctx, listWait)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(listWait))
 	defer cancel()
 	hours := slices.Collect(maps.Keys(byHour))
 	found := make([][]string, len(hours))

@@ -9,6 +9,7 @@ import (
 
 	"sluice/cluster"
 	"sluice/cluster/numbering"
+	"sluice/internal/pace"
 )
 
 const (
@@ -57,7 +58,7 @@ func (m *Memory) answerOne(_ context.Context, body []byte) []byte {
 }
 
 func (m *Memory) askPods(ctx context.Context, id string) (Origin, error) {
-	ctx, cancel := context.WithTimeout(ctx, callWait)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(callWait))
 	defer cancel()
 	err := ErrForgotten
 	for _, answer := range m.pods.Call(ctx, oneCall, append([]byte{callFormat}, id...)) {
@@ -83,7 +84,7 @@ func (m *Memory) answerMany(_ context.Context, body []byte) []byte {
 
 // askForMany returns the origins with a sketch that other pods have of the first handedAtOnce of ids.
 func (m *Memory) askForMany(ctx context.Context, ids []string) (found []Origin) {
-	ctx, cancel := context.WithTimeout(ctx, callWait)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(callWait))
 	defer cancel()
 	for _, answer := range m.pods.Call(ctx, manyCall, encode(batch{Wanted: ids[:min(len(ids), handedAtOnce)]})) {
 		if b := (batch{}); decode(answer, &b) {
@@ -95,7 +96,7 @@ func (m *Memory) askForMany(ctx context.Context, ids []string) (found []Origin) 
 
 // askWhichLack returns those of ids that all other pods say they lack.
 func (m *Memory) askWhichLack(ctx context.Context, ids []string) []string {
-	ctx, cancel := context.WithTimeout(ctx, callWait)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(callWait))
 	defer cancel()
 	for _, answer := range m.pods.Call(ctx, manyCall, encode(batch{Lacking: ids})) {
 		var b batch
