@@ -25,6 +25,7 @@ const asProgram = "PROXY_TEST_AS_PROGRAM"
 const asVersion = "PROXY_TEST_AS_VERSION"
 
 func TestMain(m *testing.M) {
+	smtptest.StretchLimits()
 	plugin.ServeIfWorker()
 	if os.Getenv(asProgram) != "" {
 		version, installedConfig := os.Getenv(asVersion), proxytest.NotInstalled

@@ -8,9 +8,11 @@ import (
 	"sluice/filter/plugin"
 	"sluice/test/clitest"
 	"sluice/test/proxytest"
+	"sluice/test/smtptest"
 )
 
 func TestMain(m *testing.M) {
+	smtptest.StretchLimits()
 	plugin.ServeIfWorker()
 	goleak.VerifyTestMain(m)
 }

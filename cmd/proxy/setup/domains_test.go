@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"sluice/test/smtptest"
 )
 
 func TestOnlyDomainsThatLeadHereCount(t *testing.T) {
@@ -36,6 +38,7 @@ func TestOnlyDomainsThatLeadHereCount(t *testing.T) {
 }
 
 func TestSilentDomainsShareOneDeadline(t *testing.T) {
+	smtptest.Long(t)
 	h := newHost(t)
 	h.installPostfix("")
 	h.DNS.Timeout = time.Hour // only the plan's deadline can end a look-up

@@ -1,0 +1,12 @@
+package setup
+
+import (
+	"testing"
+
+	"sluice/test/smtptest"
+)
+
+func TestMain(m *testing.M) {
+	smtptest.StretchLimits()
+	m.Run()
+}

@@ -1,0 +1,12 @@
+package console
+
+import (
+	"testing"
+
+	"sluice/test/smtptest"
+)
+
+func TestMain(m *testing.M) {
+	smtptest.StretchLimits()
+	m.Run()
+}
