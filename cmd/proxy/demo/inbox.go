@@ -80,7 +80,8 @@ func readDigestPage(r *mail.Reader) string {
 	return strings.Replace(string(page), "<head>", `<head><base target="_top">`, 1)
 }
 
-// demoInboxPage loads itself again only when mail has come, as a frame would blink and lose its place.
+// demoInboxPage replaces its letters only when mail has come, as a frame would blink and lose its place. It does not
+// reload: after one failed request the browser would show its own error page, which never asks again.
 var demoInboxPage = template.Must(template.New("").Parse(`<!doctype html>
 <html lang="en">
 <head>
@@ -88,9 +89,13 @@ var demoInboxPage = template.Must(template.New("").Parse(`<!doctype html>
 <meta name="viewport" content="width=device-width">
 <noscript><meta http-equiv="refresh" content="3"></noscript>
 <script nonce="{{.Nonce}}">
+let shown = {{.Version}};
 setInterval(async () => {
-  const answer = await fetch(location.href, { method: "HEAD" }).catch(() => null);
-  if (answer && answer.headers.get("ETag") !== {{.Version}}) location.reload();
+  const answer = await fetch(location.href, { cache: "no-store" }).catch(() => null);
+  const text = answer?.ok && await answer.text().catch(() => null);
+  if (!text || answer.headers.get("ETag") === shown) return;
+  document.querySelector("main").replaceWith(new DOMParser().parseFromString(text, "text/html").querySelector("main"));
+  shown = answer.headers.get("ETag");
 }, 1000);
 </script>
 <title>Ann’s inbox</title>
