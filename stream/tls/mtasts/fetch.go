@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"sluice/internal/pace"
 	"sluice/mail/dns"
 )
 
@@ -43,7 +44,7 @@ var errNoAddress = errors.New("policy host has no address that may be contacted"
 // fetch gets a domain's policy from its host. The error is ErrUnknown if the fault may pass. After
 // any other, the domain has no valid policy. Errors may contain the domain.
 func (c *Cache) fetch(ctx context.Context, domain string, reach Reach) (*Policy, error) {
-	ctx, cancel := context.WithTimeout(ctx, fetchTime)
+	ctx, cancel := context.WithTimeout(ctx, pace.Limit(fetchTime))
 	defer cancel()
 	host := "mta-sts." + domain
 	raw, err := c.connect(ctx, host, reach)
