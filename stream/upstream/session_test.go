@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"sluice/mail/wire"
+	"sluice/test/smtptest"
 )
 
 func TestTransactionAndReuse(t *testing.T) {
@@ -182,7 +184,11 @@ func TestAfterTheTerminator(t *testing.T) {
 		s := startScripted(t, script(hello, begin, []string{"> DATA", "354 go", "data"}, end))
 		u := openOne(t, p, testSettings(), testRoute(s.addr()))
 		u.data(context.Background(), in(5*time.Second))
-		replies, err := u.commit(net.Buffers{[]byte("x\r\n.\r\n")}, 1, time.Now().Add(300*time.Millisecond))
+		limit := smtptest.Patience
+		if slices.Contains(end, "wait late") { // only then it is meant to pass
+			limit = 300 * time.Millisecond
+		}
+		replies, err := u.commit(net.Buffers{[]byte("x\r\n.\r\n")}, 1, in(limit))
 		return p, s, u, replies, err
 	}
 	t.Run("dies", func(t *testing.T) {
