@@ -20,15 +20,20 @@ type watchedStore struct {
 	smtptest.Notes
 	puts    []string
 	lookUps int
+
+	queued, mostQueued int // puts since the last look-up
 }
 
 func (s *watchedStore) Put(kind byte, key [16]byte, value []byte, life time.Duration) {
 	s.puts = append(s.puts, fmt.Sprintf("%d %x %s %s", kind, key, life, strings.ReplaceAll(string(value), separator, "|")))
+	s.queued++
+	s.mostQueued = max(s.mostQueued, s.queued)
 	s.Notes.Put(kind, key, value, life)
 }
 
 func (s *watchedStore) GetEach(kinds []byte, keys [][16]byte) [][]byte {
 	s.lookUps++
+	s.queued = 0
 	return s.Notes.GetEach(kinds, keys)
 }
 
@@ -157,32 +162,54 @@ func TestEachAttemptCountsOnceInAWait(t *testing.T) {
 	}
 }
 
-func TestRecipientsShareRoundTrips(t *testing.T) {
-	c, store := newWatchedCache()
+// A storeCall is one use of a Cache, with the round trips that it takes for a few recipients: one to read, and one to
+// see whether what was written is there.
+type storeCall struct {
+	name       string
+	do         func()
+	roundTrips int
+}
+
+// listCalls returns the calls that take many recipients, here n, in an order in which each has work to do.
+func listCalls(c *Cache, n int) []storeCall {
 	var to []wire.Path
 	var copies []Copy
 	update := c.UpdateTurns(envelope)
-	for i := range 100 {
+	for i := range n {
 		one := wire.PathOf(fmt.Sprint(i), "y.test")
 		to, copies = append(to, one), append(copies, Copy{one, policy.Deliver, storedReply})
 		update.Give(one, Wait{}, IsRefused, 1, "")
 	}
 	a := c.NewAttempt(envelope, dedup.Sum{1}, nil, false)
-	for _, call := range []struct {
-		name string
-		do   func()
-		want int // one to read, and one to see whether what was written is there
-	}{
+	return []storeCall{
 		{"Save", update.Save, 1},
 		{"Count", func() { count(c, new(Waits), to...) }, 2},
 		{"RememberDeferred", func() { a.RememberDeferred(copies) }, 1},
 		{"FindCopies", func() { a.FindCopies(copies) }, 2},
 		{"WereServed", func() { c.WereServed(envelope, to) }, 1},
 		{"Forget", func() { a.Forget(copies) }, 0},
-	} {
+	}
+}
+
+func TestRecipientsShareRoundTrips(t *testing.T) {
+	c, store := newWatchedCache()
+	for _, call := range listCalls(c, 10) {
 		store.lookUps = 0
-		if call.do(); store.lookUps != call.want {
-			t.Errorf("%s takes %d round trips, want %d", call.name, store.lookUps, call.want)
+		call.do()
+		if store.lookUps != call.roundTrips {
+			t.Errorf("%s takes %d round trips, want %d", call.name, store.lookUps, call.roundTrips)
+		}
+	}
+}
+
+// What does not fit into the queue for Redis is dropped, and its recipient may get a second copy.
+func TestACircularDoesNotOverrunTheQueue(t *testing.T) {
+	c, store := newWatchedCache()
+	for _, call := range listCalls(c, 1000) {
+		store.queued, store.mostQueued = 0, 0
+		call.do()
+		if store.mostQueued > notesAtOnce {
+			t.Errorf("%s queues %d notes at once", call.name, store.mostQueued)
 		}
 	}
 }
