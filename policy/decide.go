@@ -289,6 +289,15 @@ func (d Disposition) lowered(to Disposition) Disposition {
 	return to
 }
 
+// WithForecast returns d with what an earlier stage would have done without shadow mode, if that is more severe than
+// what d says.
+func (d Disposition) WithForecast(f Forecast) Disposition {
+	if !f.Action.Over(d.Would) {
+		return d
+	}
+	return Disposition{Action: f.Action, Rule: f.Rule, Threshold: f.Threshold}.lowered(d)
+}
+
 // weigh adds the action that a finding asks for to v. r has the operator's settings for its rule.
 func (j judge) weigh(v *verdict, f *Finding, r *rule) {
 	a, target := j.force(f, v.trusted), r.route

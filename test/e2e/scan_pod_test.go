@@ -20,6 +20,9 @@ user_rules:
   - {name: good, when: 'header("subject") == "good"', score: -19}
   - {name: doubt, when: 'header("subject") == "doubt"', score: 7}
   - {name: spam, when: 'header("subject") == "spam"', score: 16}
+  - {name: trial, when: 'from_domain == "trial.test"', score: 20}
+  - {name: mark, when: 'from_domain == "trial.test" and header("subject") == "good"', action: tag}
+rules: {user.trial: {shadow: true}}
 mailboxes:
   watching@y.test: {shadow: true}
   hoping@y.test: {allow: ["ann@sender.test 127.0.0.1"]}
@@ -49,13 +52,16 @@ func readLoggedVerdict(t *testing.T, line string) verdict {
 	if err := json.Unmarshal([]byte("{"+strings.TrimPrefix(line, ",")), &logged); err != nil {
 		t.Fatal(err, line)
 	}
-	j := verdict{strings.TrimSuffix(logged.Verdict, "ed"), cmp.Or(logged.ForecastRule, logged.Rule), logged.Score, map[string]float64{}}
+	j := verdict{strings.TrimSuffix(logged.Verdict, "ed"), logged.Rule, logged.Score, map[string]float64{}}
 	switch {
 	case logged.Tagged:
 		j.outcome = "tag"
 	case logged.Stage == "rcpt":
 		j.outcome += " at RCPT"
-	case logged.Forecast != "":
+	default:
+		j.rule = cmp.Or(logged.ForecastRule, j.rule) // scan names one rule: that which acts, or else that which would
+	}
+	if logged.Forecast != "" {
 		j.outcome += ", would " + logged.Forecast
 	}
 	for _, f := range logged.Rules {
@@ -110,6 +116,7 @@ func TestScanAndAPodAgree(t *testing.T) {
 		{"a@x.test", "watching", "ann", "spam", "deliver, would reject"},
 		// Without shadow mode the message's good signs would come too late.
 		{"a@bad.test", "watching", "ann", "good", "deliver, would reject"},
+		{"a@trial.test", "u", "ann", "good", "tag, would reject"},
 	} {
 		to := c.to + "@y.test"
 		message := strings.NewReplacer("<ann@", "<"+c.author+"@", "Docs", c.subject, "<1@", fmt.Sprintf("<%d@", i)).Replace(scanned(plain))
