@@ -40,9 +40,10 @@ func (w *world) serve() string {
 	return conf.URL
 }
 
-// browse starts a real browser with an empty profile.
+// browse starts a real browser with an empty profile. The headless shell is Chromium without its own window, tabs and
+// services, which would take nearly half of these tests' CPU time.
 func browse(t *testing.T) context.Context {
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(smtptest.NeedPeer(t, "chromium")),
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(smtptest.NeedPeer(t, "chromium-headless-shell")),
 		chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-quic", true), chromedp.Flag("accept-lang", "en"),
 		chromedp.Flag("host-resolver-rules", "MAP filter.test 127.0.0.1"))
 	if os.Geteuid() == 0 {
