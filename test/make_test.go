@@ -129,8 +129,21 @@ func TestCIGoesOnAfterAFailureAndTakesStages(t *testing.T) {
 
 func TestCITakesANewerGoOnlyForTheRaceDetector(t *testing.T) {
 	c := newCheckout(t)
-	c.write("tools/make", "#!/bin/sh\necho made $*")
-	c.write("tools/apt-get", "#!/bin/sh\n")
-	const newer = ` GOTOOLCHAIN=go1\.27\.\d+\n`
-	c.want(`PATH=$PWD/tools:$PATH .ci/run test race`, 0, `made test\nmade race`+newer+`made race-compile`+newer+`(?s:.*)`)
+	for _, program := range []string{"tools/apt-get", ".ci/need-go", ".ci/peers"} {
+		c.write(program, "#!/bin/sh\n")
+	}
+	c.write("tools/make", "#!/bin/sh\n[ $1 = peers ] || .ci/test ${1#test}")
+	c.write("tools/go", `#!/bin/sh
+		case $* in
+		'build -o '*) cp tools/apt-get "$3" ;;
+		build*) ;;
+		*-race*) echo "with the detector: $GOTOOLCHAIN" >>calls ;;
+		test*) echo "without: $GOTOOLCHAIN" >>calls ;;
+		esac`)
+	const tag = "//go:build integration\n"
+	c.write("a/slow_test.go", "smtptest."+"Slow(t); go "+"func") // in pieces, as .ci/test searches this file too
+	c.write("a/peer_test.go", tag)
+	c.write("a/redis_test.go", tag+"StartRedis")
+	c.want(`PATH=$PWD/tools:$PATH GOTOOLCHAIN=auto .ci/run test integration race >log 2>&1 || cat log; LC_ALL=C sort calls | uniq -c`,
+		0, ` *3 with the detector: go1\.27\.\d+\n *3 without: auto\n`)
 }
